@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Harper.Bench.Rivals;
 using Harper.Bench.Systems;
+using Harper.Bench.Tpcc;
 using Harper.Bench.Transfers;
 
 namespace Harper.Bench.Commands;
@@ -19,11 +20,15 @@ internal static class PgbenchCommand
     ];
 
     private static readonly Option<int> Scale = new("--scale") { Description = "Branches, with 100,000 accounts each", DefaultValueFactory = _ => 4 };
+    private static readonly Option<int> Warehouses = new("--warehouses") { Description = "For TPC-C; 0 skips it", DefaultValueFactory = _ => 4 };
     private static readonly Option<int> Seconds = new("--seconds") { Description = "How long each turn lasts", DefaultValueFactory = _ => 4 };
     private static readonly Option<int[]> Nodes = new("--nodes") { Description = "The size of the cluster: 1 or 3", DefaultValueFactory = _ => [1, 3] };
 
     public static Command Create() =>
-        new("pgbench", "pgbench with 12 clients on one node and on three, beside PostgreSQL alone and with two standbys") { Nodes, Scale, Seconds };
+        new("pgbench", "pgbench with 12 clients on one node and on three, beside PostgreSQL alone and with two standbys")
+        {
+            Nodes, Scale, Warehouses, Seconds,
+        };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -41,11 +46,13 @@ internal static class PgbenchCommand
                 using var theirs = new PostgresBank(postgres, Path.Combine(folder, $"postgres-{nodes}"), nodes);
                 Console.WriteLine($"| `pgbench -i -s {parse.GetValue(Scale)}` | {nodes} | {Filled(ours)} | {Filled(theirs)} | |");
                 foreach (var workload in Workloads)
-                {
-                    pgbench.Measure(ours, workload, Clients, Scaled(WarmingSecondsPerNode * nodes));
-                    pgbench.Measure(theirs, workload, Clients, seconds: 1);
-                    PrintRow($"{workload}", ours, theirs, bank => pgbench.Measure(bank, workload, Clients, Scaled(parse.GetValue(Seconds))));
-                }
+                    Console.WriteLine(Row($"{workload}", ours, theirs, (bank, seconds) => pgbench.Measure(bank, workload, Clients, seconds)));
+                if (parse.GetValue(Warehouses) is not (> 0 and var warehouses)) continue;
+                var tpcc = new TpccRun(pgbench, folder, warehouses);
+                foreach (var bank in (IBank[])[ours, theirs]) tpcc.Load(bank);
+                var row = Row($"derived from TPC-C, {warehouses} warehouses", ours, theirs, (bank, seconds) => tpcc.Measure(bank, Clients, 2 * seconds));
+                foreach (var bank in (IBank[])[ours, theirs]) tpcc.CheckConsistency(bank);
+                Console.WriteLine(row);
             }
 
             return 0;
@@ -59,14 +66,18 @@ internal static class PgbenchCommand
         int Scaled(int seconds) => Math.Max(1, (int)(seconds * settings.Trial));
 
         string Filled(IBank bank) => $"{pgbench.Fill(bank, parse.GetValue(Scale)).TotalSeconds:0.0} s";
-    }
 
-    /// <summary>The speed of a shared machine changes within seconds, so the two systems take turns.</summary>
-    private static void PrintRow(string name, HarperBank ours, PostgresBank theirs, Func<IBank, TransferFigures> measure)
-    {
-        var turns = Enumerable.Range(0, Turns).Select(_ => (Ours: measure(ours), Theirs: measure(theirs))).ToList();
-        var (own, other) = (Median(turns.Select(turn => turn.Ours)), Median(turns.Select(turn => turn.Theirs)));
-        Console.WriteLine($"| {name} | {ours.Connections.Count} | {Cell(own)} | {Cell(other)} | {own.PerSecond / other.PerSecond:0.00} |");
+        string Row(string name, IBank ours, IBank theirs, Func<IBank, int, TransferFigures> measure)
+        {
+            var (nodes, seconds) = (ours.Connections.Count, Scaled(parse.GetValue(Seconds)));
+            measure(ours, Scaled(WarmingSecondsPerNode * nodes));
+            measure(theirs, 1);
+
+            // The speed of a shared machine changes within seconds, so the two systems take turns.
+            var turns = Enumerable.Range(0, Turns).Select(_ => (Ours: measure(ours, seconds), Theirs: measure(theirs, seconds))).ToList();
+            var (own, other) = (Median(turns.Select(turn => turn.Ours)), Median(turns.Select(turn => turn.Theirs)));
+            return $"| {name} | {nodes} | {Cell(own)} | {Cell(other)} | {own.PerSecond / other.PerSecond:0.00} |";
+        }
     }
 
     private static TransferFigures Median(IEnumerable<TransferFigures> turns) => turns.OrderBy(turn => turn.PerSecond).ElementAt(Turns / 2);

@@ -42,28 +42,34 @@ internal sealed partial class Pgbench(string programs)
             : throw new BenchFailure($"pgbench -i failed: {output}");
     }
 
-    /// <summary>The clients are dealt out to the nodes.</summary>
     public TransferFigures Measure(IBank bank, PgbenchWorkload workload, int clients, int seconds)
     {
         var script = workload.IsSelectOnly ? "select-only" : "tpcb-like";
+        var figures = Measure(bank, [$"--builtin={script}", $"--protocol={workload.Protocol}"], clients, seconds);
+        return workload.IsSelectOnly || Ask(bank, SumsAgree) == "1" ? figures : throw new BenchFailure("the sums differ: no figure");
+    }
+
+    /// <summary>What psql prints for a statement: its rows or its error.</summary>
+    public string Ask(IBank bank, string statement) => Run("psql", "-XAtqc", statement, bank.Connections[^1]).Trim();
+
+    /// <summary>The clients are dealt out to the nodes.</summary>
+    public TransferFigures Measure(IBank bank, string[] options, int clients, int seconds)
+    {
         var (cpu, nodes) = (CpuSeconds(), bank.Connections.Count);
         var runs = bank.Connections.Select((connection, node) => Task.Factory.StartNew(
-            () => Run("pgbench", "--no-vacuum", $"--builtin={script}", $"--protocol={workload.Protocol}", $"--client={(clients + node) / nodes}",
-                $"--time={seconds}", connection),
+            () => Run("pgbench", ["--no-vacuum", .. options, $"--client={(clients + node) / nodes}", $"--time={seconds}", connection]),
             default, TaskCreationOptions.LongRunning, TaskScheduler.Default)).ToList();
         var results = runs.ConvertAll(run => Result().Match(run.Result) is { Success: true } result && !run.Result.Contains("aborted", StringComparison.Ordinal)
             ? (Count: Number(result, "count"), Rate: Number(result, "rate"))
             : throw new BenchFailure($"a transaction failed, so there is no figure: {run.Result}"));
-        var figures = new TransferFigures(results.Sum(result => result.Rate), (CpuSeconds() - cpu) * 1000 / results.Sum(result => result.Count));
-        if (workload.IsSelectOnly) return figures;
-        return Run("psql", "-XAtc", SumsAgree, bank.Connections[^1]).Trim() == "1" ? figures : throw new BenchFailure("the sums differ: no figure");
+        return new TransferFigures(results.Sum(result => result.Rate), (CpuSeconds() - cpu) * 1000 / results.Sum(result => result.Count));
 
         double CpuSeconds() => bank.ProcessIds.Sum(ProcessUsage.CpuSecondsWithChildren);
 
         static double Number(Match result, string name) => double.Parse(result.Groups[name].Value, CultureInfo.InvariantCulture);
     }
 
-    [GeneratedRegex(@"actually processed: (?<count>\d+)\s+number of failed transactions: 0 .*tps = (?<rate>[\d.]+)", RegexOptions.Singleline)]
+    [GeneratedRegex(@"actually processed: (?<count>\d+)\s+number of failed transactions: 0 .*?\ntps = (?<rate>[\d.]+)", RegexOptions.Singleline)]
     private static partial Regex Result();
 
     private string Run(string program, params string[] arguments) =>

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Harper.Core.Agreement;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -13,13 +14,15 @@ namespace Harper.Core.Constraints;
 /// </summary>
 internal sealed class ConstraintJudge(RowSpace rows)
 {
+    private static readonly ConditionalWeakTable<DatabaseSchema, ShapeCache> KnownShapes = [];
+
     private readonly Dictionary<TableDefinition, TableConstraints> _tables = new(ReferenceEqualityComparer.Instance);
 
     public RowSpace Rows => rows;
 
     public Breaches Breaches { get; } = new(rows.Database);
 
-    public ShapeCache Shapes { get; } = new();
+    public ShapeCache Shapes => field ??= KnownShapes.GetValue(rows.Schema, static _ => new());
 
     /// <summary>Collects the locks that the checks depend on, if the caller takes any.</summary>
     public RequiredLocks? Locks { get; set; }
@@ -120,6 +123,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
         if (change.After is null) return;
         foreach (var key in Of(change.Table).Keys)
         {
+            if (change.MovedFrom is null && key.Index.Where is null && key.Lookup.IsUnchanged(change.Before, change.After)) continue;
             if (key.IsOfRows || key.ValuesOf(change.After, rows.Expressions) is not { } written) continue;
             if (change.MovedFrom is null && AreSame(key.Lookup, key.ValuesOf(change.Before, rows.Expressions), written)) continue;
             if (!isDue(change.Table, key.Index.Name, key.Index.Deferral)) continue;
@@ -132,7 +136,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
     /// <summary>Judges that a written row has left no children behind, and that it has its parents.</summary>
     public void CheckReferences(RowChange change, Func<Reference, bool> isDue)
     {
-        foreach (var reference in change.Before is null ? [] : Of(change.Table).Children)
+        foreach (var reference in Of(change.Table).ChildrenAffectedBy(change))
         {
             if (LeftBy(change, reference) is { } left && isDue(reference)) RefuseOrphans(reference, left);
         }
@@ -140,6 +144,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
         if (change.After is not { } after) return;
         foreach (var reference in Of(change.Table).Parents)
         {
+            if (change.MovedFrom is null && reference.InChild.IsUnchanged(change.Before, after)) continue;
             var before = change is { Before: { } old, MovedFrom: null } ? reference.InChild.ValuesOf(old, rows.Expressions) : null;
             if (AreSame(reference.InChild, before, reference.InChild.ValuesOf(after, rows.Expressions))) continue;
             if (isDue(reference) && rows.Read(change.Table, change.Key) is { } row) CheckParent(reference, row);

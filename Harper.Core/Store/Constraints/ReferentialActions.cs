@@ -18,7 +18,7 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
         for (var next = 0; next < changes.Count; next++)
         {
             var change = changes[next];
-            foreach (var reference in change.Before is null ? [] : judge.Of(change.Table).Children)
+            foreach (var reference in judge.Of(change.Table).ChildrenAffectedBy(change))
             {
                 var action = change.After is null ? reference.Key.OnDelete : reference.Key.OnUpdate;
                 if (action != ReferentialAction.NoAction && judge.LeftBy(change, reference) is { } left) Take(action, reference, left, next, changes, followed);

@@ -67,6 +67,15 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
         return values;
     }
 
+    /// <summary>A quick test for the usual update. If it returns false, the values may still be equal.</summary>
+    public bool IsUnchanged(EncodedRecord? before, EncodedRecord? after)
+    {
+        if (before is not { } old || after is not { } now) return false;
+        foreach (var part in parts)
+            if (part.Column is not { } name || !StoredValues.In(old, name).Span.SequenceEqual(StoredValues.In(now, name).Span)) return false;
+        return true;
+    }
+
     /// <summary>Bytes that are the same for equal values, and for no others.</summary>
     public RecordKey IdentityOf(ReadOnlyMemory<byte>[] values)
     {

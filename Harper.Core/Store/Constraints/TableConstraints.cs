@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -42,24 +42,49 @@ internal sealed class Reference(ForeignKeyDeclaration key, TableDefinition child
 /// <summary>The constraints of one table that involve other rows, in the order in which PostgreSQL judges them.</summary>
 internal sealed class TableConstraints(TableDefinition table, RowSpace rows)
 {
+    // Every statement and every commit asks for these.
+    private static readonly ConditionalWeakTable<TableDeclaration, UniqueKey[]> KnownKeys = [];
+    private static readonly ConditionalWeakTable<ForeignKeyDeclaration, Reference> KnownReferences = [];
+
     private readonly TableDeclaration _table = table.Declaration!;
 
-    public ImmutableArray<UniqueKey> Keys { get; } =
-        [.. table.Declaration!.Indexes.Where(index => index.IsUnique).Select(index => new UniqueKey(table.Declaration!, index))];
+    public UniqueKey[] Keys { get; } = KnownKeys.GetValue(
+        table.Declaration!, static declared => [.. declared.Indexes.Where(index => index.IsUnique).Select(index => new UniqueKey(declared, index))]);
 
     /// <summary>The keys that a foreign key could reference. Changing one takes FOR UPDATE instead of FOR NO KEY UPDATE.</summary>
     public List<UniqueKey> Referenceable =>
         field ??= [.. Keys.Where(key => key.Index.Where is null && key.Index.Parts.All(part => part.Column is not null))];
 
     /// <summary>Its own foreign keys.</summary>
-    public List<Reference> Parents => field ??= [.. _table.ForeignKeys.Select(key => new Reference(key, table, Named(key.Table)))];
+    public List<Reference> Parents => field ??= _table.ForeignKeys.IsEmpty ? []
+        : [.. _table.ForeignKeys.Select(key => ReferenceOf(key, table, Named(key.Table)))];
 
     /// <summary>The foreign keys that point at it. None points at a stage before it is swapped in.</summary>
     public List<Reference> Children => field ??= _table.StagedAs is not null ? []
-        : [.. rows.Schema.ReferencesTo(_table.Name).Select(one => new Reference(one.Key, Named(one.Child.Name), table))];
+        : [.. rows.Schema.ReferencesTo(_table.Name).Select(one => ReferenceOf(one.Key, Named(one.Child.Name), table))];
 
-    public bool ChangesKey(EncodedRecord before, EncodedRecord after) =>
-        Referenceable.Exists(key => key.Lookup.IdentityOf(before, rows.Expressions) != key.Lookup.IdentityOf(after, rows.Expressions));
+    public bool ChangesKey(EncodedRecord before, EncodedRecord after) => !KeepsKeys(before, after)
+        && Referenceable.Exists(key => key.Lookup.IdentityOf(before, rows.Expressions) != key.Lookup.IdentityOf(after, rows.Expressions));
+
+    /// <summary>True if an update has left the columns of all unique keys as they were, so that no child can be affected.</summary>
+    public bool KeepsKeys(EncodedRecord? before, EncodedRecord? after)
+    {
+        foreach (var key in Keys)
+            if (!key.Lookup.IsUnchanged(before, after)) return false;
+        return before is not null && after is not null;
+    }
+
+    /// <summary>The foreign keys whose children a change may leave without a parent.</summary>
+    public List<Reference> ChildrenAffectedBy(RowChange change) => change.Before is null || KeepsKeys(change.Before, change.After) ? [] : Children;
+
+    private static Reference ReferenceOf(ForeignKeyDeclaration key, TableDefinition child, TableDefinition parent)
+    {
+        if (KnownReferences.TryGetValue(key, out var known) && ReferenceEquals(known.Child, child) && ReferenceEquals(known.Parent, parent))
+            return known;
+        var reference = new Reference(key, child, parent);
+        KnownReferences.AddOrUpdate(key, reference);
+        return reference;
+    }
 
     private TableDefinition Named(string name) => rows.Table(name) is { Declaration: not null } found ? found
         : throw Operations.OperationError.Bad($"A foreign key joins '{_table.Name}' and '{name}', which this node does not have");

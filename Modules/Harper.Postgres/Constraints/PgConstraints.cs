@@ -85,7 +85,7 @@ internal sealed class PgConstraints
         var hasForeignKeys = !_context.Settings.IsReplica;
         if (hasForeignKeys) new ReferentialActions(Judge).Take(_changes);
         if (Rows.IsFiltered) RefuseHeirs();
-        if (Rows.MayLackTables) RefuseHeirsOfKeys();
+        if (MayTakeOverKeys() && Rows.MayLackTables) RefuseHeirsOfKeys();
         foreach (var change in _changes)
         {
             _context.Host.CheckDeadline();
@@ -154,6 +154,9 @@ internal sealed class PgConstraints
         static (TableName, string, RecordKey) Named(Reference reference, ReadOnlyMemory<byte>[] values) =>
             (reference.Child.Name, reference.Key.Name, reference.InParent.IdentityOf(values));
     }
+
+    private bool MayTakeOverKeys() => !Rows.Pending.Deferred.Left.IsEmpty
+        || _changes.Exists(change => change.Before is not null && !Judge.Of(change.Table).KeepsKeys(change.Before, change.After));
 
     /// <summary>The same for the foreign keys that this node does not know, which may point at any unique key.</summary>
     private void RefuseHeirsOfKeys()

@@ -29,12 +29,12 @@ internal sealed class PgRecords(
 
     private readonly PgTable _table = plan.Table;
     private readonly string _key = plan.Table.Definition.PrimaryKey;
-    private readonly ShapeCache _shapes = new();
+    private readonly ShapeCache _shapes = declared?.Shapes ?? new();
 
     /// <summary>The attributes that a new record needs, each with its place among the inserted columns, or -1.</summary>
-    private readonly (string Name, int Place)[] _required =
+    private readonly (string Name, int Place)[] _required = declared is not null ? [] :
     [
-        .. from attribute in declared is null ? plan.Table.Definition.Attributes : []
+        .. from attribute in plan.Table.Definition.Attributes
            where attribute is { Nullable: false, IsPrimaryKey: false, Assigned: AssignedTime.None }
            let place = plan.Inserted?.FindIndex(column => column.Name == attribute.Name) ?? -1
            where place >= 0 || plan.ConstantDefault(attribute.Name) is null
@@ -69,17 +69,26 @@ internal sealed class PgRecords(
     public async Task InsertAsync(IAsyncEnumerable<object?[]> rows, bool isBlind)
     {
         // An agreed table is whole on this node. Its rows go one by one, so that the first that fails has drawn the last value of a sequence.
-        var local = declared is { IsByCluster: true } ? declared : null;
-        await foreach (var batch in rows.Select(Encoded).Chunk(local is null ? Batch : 1).ConfigureAwait(false))
+        if (declared is { IsByCluster: true })
         {
-            var stored = local is not null ? null
-                : await FindAsync(batch.Where(one => MayExist(one.Write)).Select(one => KeyOf(one.Write.Value))).ConfigureAwait(false);
+            await foreach (var row in rows.ConfigureAwait(false))
+            {
+                await lowering.Run.NextRowAsync().ConfigureAwait(false);
+                Insert(declared, row, isBlind);
+            }
+
+            return;
+        }
+
+        await foreach (var batch in rows.Select(Encoded).Chunk(Batch).ConfigureAwait(false))
+        {
+            var stored = await FindAsync(batch.Where(one => MayExist(one.Write, isBlind)).Select(one => KeyOf(one.Write.Value))).ConfigureAwait(false);
             foreach (var (write, sent, row) in batch)
             {
                 await lowering.Run.NextRowAsync().ConfigureAwait(false);
                 var key = KeyOf(write.Value);
-                var same = local is not null && MayExist(write) ? local.Rows.Read(_table.Definition, write.Key) : Current(key, stored);
-                var obstacle = local is not null ? local.ObstacleTo(write.Value) : await ObstacleAsync(write.Value, same).ConfigureAwait(false);
+                var same = Current(key, stored);
+                var obstacle = await ObstacleAsync(write.Value, same).ConfigureAwait(false);
                 if (obstacle is { } met)
                 {
                     Meet(met, row);
@@ -88,13 +97,29 @@ internal sealed class PgRecords(
 
                 if (same is { } owner) throw declared?.KeyTaken(write.Key) ?? Taken(owner, _key, key);
                 locks?.AddWrite(_table.Definition, write);
-                if (!isBlind && local is null) await RefuseTakenAsync(key, write.Value, plan.Inserted!).ConfigureAwait(false);
+                if (!isBlind) await RefuseTakenAsync(key, write.Value, plan.Inserted!).ConfigureAwait(false);
                 Add(key, null, write, sent, row);
-                if (!isBlind) local?.Note(new RowChange(_table.Definition, write.Key, null, write.Value));
             }
         }
+    }
 
-        bool MayExist(LocalWrite write) => !isBlind && write is { KeyOrigin: KeyOrigin.Given, HasRandomKey: false };
+    private static bool MayExist(LocalWrite write, bool isBlind) => !isBlind && write is { KeyOrigin: KeyOrigin.Given, HasRandomKey: false };
+
+    private void Insert(DeclaredRecords local, object?[] values, bool isBlind)
+    {
+        var (write, sent, row) = Encoded(values);
+        var key = KeyOf(write.Value);
+        var same = MayExist(write, isBlind) ? local.Rows.Read(_table.Definition, write.Key) : Current(key, stored: null);
+        if (local.ObstacleTo(write.Value) is { } obstacle)
+        {
+            Meet(obstacle, row);
+            return;
+        }
+
+        if (same is not null) throw local.KeyTaken(write.Key);
+        locks?.AddWrite(_table.Definition, write);
+        Add(key, null, write, sent, row);
+        if (!isBlind) local.Note(new RowChange(_table.Definition, write.Key, null, write.Value));
     }
 
     /// <param name="found">Stands for the query of the change; null: that needs a plan.</param>
@@ -181,7 +206,7 @@ internal sealed class PgRecords(
     /// <param name="row">The key, and then the new values of these columns.</param>
     private void Change(List<PgColumn> columns, object?[] row, EncodedRecord before, WriteCondition condition)
     {
-        var (change, write) = declared!.Changed(columns, row.Skip(1), before, condition);
+        var (change, write) = declared!.Changed(columns, row.AsSpan(1), before, condition);
         locks?.AddWrite(_table.Definition, write);
         if (change.MovedFrom is null)
         {

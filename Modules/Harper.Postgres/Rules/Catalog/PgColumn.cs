@@ -53,7 +53,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
 
     public PgType Type => attribute.ShownType switch
     {
-        _ when attribute.Column is { } declared => PgColumnTypes.TypeOf(declared, Schema),
+        _ when attribute.Column is { } declared => field ??= PgColumnTypes.TypeOf(declared, Schema),
         "ID" or "String" => PgType.Text,
         "Int" => PgType.Int4,
         "Long" => PgType.Int8,

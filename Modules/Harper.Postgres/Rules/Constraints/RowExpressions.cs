@@ -12,14 +12,23 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="beginValue">Comes before each value, whose time the host bounds.</param>
 internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTimeOffset began, Action beginValue) : IExpressions, ISequenceCalls
 {
-    /// <summary>A tree can be shared, but a formula has the time of its transaction as a constant.</summary>
+    private const int MaxCompiled = 512;
+
     private static readonly ConditionalWeakTable<string, PgTerm> Parsed = [];
 
-    private readonly Dictionary<TableDeclaration, Dictionary<(string Text, ColumnType? Type), Compiled>> _compiled = new(ReferenceEqualityComparer.Instance);
-    private readonly SqlRun _run = new(host, new SqlText(""), 0) { IsTyped = true };
+    /// <summary>A formula holds the values of one transaction, such as its time, so threads do not share it.</summary>
+    [ThreadStatic]
+    private static ConditionalWeakTable<TableDeclaration, Dictionary<CompiledKey, Compiled>>? _ofThread;
+
+    [ThreadStatic]
+    private static int _compiledByThread;
+
     private Func<string, long>? _next;
 
     private PgContext Context => field ??= new(host, settings, began) { Sequences = this };
+
+    /// <summary>It has the enums that an expression may name.</summary>
+    private DatabaseSchema Schema => field ??= host.Node.Databases.First().Schema;
 
     public static PgTerm Parse(string expression) => Parsed.GetValue(expression, StoredText.Parse);
 
@@ -28,9 +37,8 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
         try
         {
             beginValue();
-            _run.BeginRow();
-            if (!_compiled.TryGetValue(table, out var known)) _compiled[table] = known = [];
-            if (!known.TryGetValue((expression, type), out var compiled)) known[(expression, type)] = compiled = Compile(table, expression, type);
+            var compiled = Find(table, expression, type);
+            compiled.Run.BeginRow();
             var values = new object?[compiled.Columns.Count];
             for (var slot = 0; slot < values.Length; slot++)
             {
@@ -52,6 +60,10 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
             // No expression may stop the writer of a database.
             throw PgError.Of("22000", $"{expression} of table \"{table.Name}\" cannot be computed for this row: {failure.Message}");
         }
+        finally
+        {
+            _next = null;
+        }
     }
 
     public long Next(PgCatalog catalog, PgName[] sequence) =>
@@ -69,16 +81,38 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
     private PgColumn ColumnOf(string name, ColumnType type) =>
         new(new AttributeDefinition(0, name).As(type), isComputed: false, () => Sorts.None) { Schema = settings.Database, IsTrusted = true };
 
-    private Compiled Compile(TableDeclaration table, string expression, ColumnType? type)
+    private Compiled Find(TableDeclaration table, string expression, ColumnType? type)
     {
-        var (lowering, read) = (new PgLowering(Context, _run, [], []), new List<PgColumn>());
+        var key = new CompiledKey(expression, type, settings.BindingKey);
+        if (_ofThread is null || _compiledByThread >= MaxCompiled + (2 * table.Columns.Length) + table.Checks.Length)
+            (_ofThread, _compiledByThread) = ([], 0);
+        var known = _ofThread.GetOrCreateValue(table);
+        if (known.TryGetValue(key, out var compiled) && TryReuse(compiled)) return compiled;
+        if (compiled is null) _compiledByThread++;
+        known.Remove(key);
+        compiled = Compile(table, expression, type, new Placeholders([]));
+        return known[key] = compiled.Placeholders!.IsReusable ? compiled : Compile(table, expression, type, placeholders: null);
+    }
+
+    private bool TryReuse(Compiled compiled)
+    {
+        if (compiled.Run.Session == Context) return true;
+        if (compiled.Placeholders is null || !ReferenceEquals(compiled.Schema, Schema)) return false;
+        compiled.Run.Restart(host, Context);
+        return compiled.Placeholders.TryAssign([], compiled.Run);
+    }
+
+    private Compiled Compile(TableDeclaration table, string expression, ColumnType? type, Placeholders? placeholders)
+    {
+        var run = new SqlRun(host, new SqlText(""), 0) { IsTyped = true, Session = Context };
+        var (lowering, read) = (new PgLowering(Context, run, [], []) { Placeholders = placeholders }, new List<PgColumn>());
         List<ScopeColumn> columns = [.. table.Columns.Select(column => new ScopeColumn(column.Name, at => Use(column, at)))];
         var scope = new PgScope(lowering) { Names = new PgNamespace([(table.Name, settings.Database, columns)], columns) }.In("the definition of a table");
         var value = scope.Lower(Parse(expression));
         var result = ColumnOf("", type ?? StoredTypeOf(value.Type));
         value = lowering.Convert(value, result.Type, CastPlace.Assignment);
         if (value.Value.Parts().Any(part => part is Call { Detail: not null })) throw PgError.NotServed("a sub-select in the definition of a table");
-        return new Compiled(new Formulas(_run).Of(value.Value), read, result);
+        return new Compiled(new Formulas(run).Of(value.Value), read, result, run, placeholders, Schema);
 
         Typed Use(ColumnDeclaration column, int at)
         {
@@ -91,5 +125,8 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
     private static ColumnType StoredTypeOf(PgType type) => PgColumnTypes.Of(type == PgType.Bpchar ? PgType.Text : type);
 
     /// <param name="Columns">In the order of their slots.</param>
-    private sealed record Compiled(Formula Formula, List<PgColumn> Columns, PgColumn Result);
+    private sealed record Compiled(
+        Formula Formula, List<PgColumn> Columns, PgColumn Result, SqlRun Run, Placeholders? Placeholders, DatabaseSchema Schema);
+
+    private readonly record struct CompiledKey(string Text, ColumnType? Type, string Settings);
 }

@@ -37,6 +37,7 @@ internal static partial class PgText
     public static object Parse(string text, PgType type, PgContext context) => type.Form switch
     {
         PgForm.Truth => Truth(text),
+        PgForm.Whole when text.Length < 19 && !text.EndsWith('\0') && long.TryParse(text, out var small) => PgValue.Whole(small, type),
         PgForm.Whole when text.Length < 200 && BigInteger.TryParse(text, out var whole) => PgValue.Whole(Int128.CreateSaturating(whole), type),
         PgForm.Whole => type.IsInteger || type == PgType.ObjectId ? throw PgError.BadText(type, text) : (double)context.Catalog.OidOf(text, type),
         PgForm.Float => Float(text, type),
