@@ -66,6 +66,7 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
         string[] statements =
         [
             .. Statements,
+            "SELECT $1 * 1.0, $1 * 1.00, ($1 * interval '1 day')::text, ($1 * interval '24 hours')::text",
             "SELECT 6 / ($1 - 2) FROM shop WHERE id = 1",
             "SELECT string_agg(name, $1::text ORDER BY id) FROM (SELECT * FROM shop ORDER BY id LIMIT $1) s",
             "SELECT name FROM shop WHERE name LIKE ANY (ARRAY['%' || $1]) OR id = $1 / 2::float8 ORDER BY id",
@@ -135,6 +136,38 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
     }
 
     [Fact]
+    public async Task A_compiled_default_should_follow_its_transaction_and_session()
+    {
+        using var probe = await CreateAsync("defaults", """
+            CREATE TABLE t (at timestamptz DEFAULT now(), here timestamp DEFAULT now(), x text DEFAULT current_setting('app.x'))
+            """);
+        for (var turn = 0; turn < 40; turn++)
+        {
+            await probe.AskAsync($"SET app.x = '{turn}'; SET TimeZone = '{(turn % 2 == 0 ? "UTC" : "Asia/Tokyo")}'");
+            Assert.Equal($"t|t|{turn}", await probe.RowsAsync("INSERT INTO t DEFAULT VALUES RETURNING at = now(), here = localtimestamp, x"));
+        }
+    }
+
+    [Fact]
+    public async Task A_prepared_statement_should_take_a_label_that_its_enum_has_gained()
+    {
+        using var probe = await CreateAsync("labels", "CREATE TYPE size AS ENUM ('1', '3'); CREATE TABLE t (size size); INSERT INTO t VALUES ('1'), ('3')");
+        await probe.SendAsync(Message('P', "q", "SELECT size FROM t WHERE size >= $1", (short)0), Message('S'));
+        Assert.EndsWith("; 3; SELECT 1; ready I", await ExecuteAsync(probe, "q", 3));
+        await probe.AskAsync("ALTER TYPE size ADD VALUE '2' BEFORE '3'");
+        Assert.EndsWith("; 3; SELECT 1; ready I", await ExecuteAsync(probe, "q", 2));
+    }
+
+    [Fact]
+    public async Task Nested_statements_should_share_the_timeout_of_their_block()
+    {
+        using var probe = await LogInAsync(kennel.Node.Address);
+        await probe.AskAsync("SET statement_timeout = 300");
+        var steps = string.Concat(Enumerable.Repeat("PERFORM pg_sleep(0.1); ", 600));
+        Assert.Equal("error 57014; ready I", await probe.AskAsync($"DO $$ BEGIN {steps} END $$"));
+    }
+
+    [Fact]
     public async Task Two_open_portals_of_one_statement_should_keep_their_own_values()
     {
         using var probe = await CreateAsync("portals", Tables + "; COMMIT; BEGIN");
@@ -167,6 +200,7 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
     [InlineData("SELECT 1 WHERE a = E'\\' = 1'", null)]
     [InlineData("SELECT 1 WHERE a = 1; SELECT 2", null)]
     [InlineData("SELECT 1 WHERE a = $1", null)]
+    [InlineData("SELECT * FROM t ORDER BY set, 2", "SELECT * FROM t ORDER BY set, 2")]
     [InlineData("SET a = 1", null)]
     public void Only_literals_that_are_values_should_become_parameters(string sql, string? expected) =>
         Assert.Equal(expected, LiteralExtractor.Extract(sql)?.Text.Replace("  ", " "));

@@ -10,7 +10,7 @@ namespace Harper.Actors.Postgres;
 internal sealed class CachedStatement(BindingScope scope, PgType[] types, Action<long> grow)
 {
     private const int MaxIdle = 32, MaxTries = 4;
-    private const long MaxTreeBytes = 512 << 10;
+    private const long MaxTreeBytes = 2 << 20;
 
     private readonly List<BoundStatement> _idle = [];
     private readonly Lock _lock = new();

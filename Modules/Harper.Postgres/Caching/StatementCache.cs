@@ -9,7 +9,7 @@ namespace Harper.Actors.Postgres;
 /// <summary>The parsed and bound statements of all sessions of a node, with second-chance eviction (ADR 48). Safe for any thread.</summary>
 internal sealed class StatementCache(IDatabaseDirectory databases, long maxBytes = 32 << 20)
 {
-    private const long MaxStatementBytes = 128 << 10, EntryBytes = 256;
+    private const long MaxStatementBytes = 512 << 10, EntryBytes = 256;
 
     /// <summary>The key is the text, or the statement itself if it is only a part of its text.</summary>
     private readonly ConcurrentDictionary<object, CachedText> _texts = new();

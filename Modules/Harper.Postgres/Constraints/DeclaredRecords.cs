@@ -62,7 +62,7 @@ internal sealed class DeclaredRecords
 
     /// <summary>What a statement does to a row, and its write. That of a row whose key changes is only the delete.</summary>
     /// <param name="columns">Empty: the row is deleted.</param>
-    public (RowChange Change, LocalWrite Write) Changed(List<PgColumn> columns, ReadOnlySpan<object?> values, EncodedRecord before, WriteCondition condition)
+    public (RowChange Change, LocalWrite Write) Changed(List<PgColumn> columns, IEnumerable<object?> values, EncodedRecord before, WriteCondition condition)
     {
         var (judge, key) = (_constraints.Judge, KeyOf(before));
         if (columns is []) return (new RowChange(_table, key, before, null), Write(key, WriteMode.Delete, EncodedRecord.Empty, condition));
@@ -108,7 +108,7 @@ internal sealed class DeclaredRecords
         return (shape, _declared is { Checks: [], HasGenerated: false } && needed.All(column => shape.IndexOf(column.Name) >= 0));
     }
 
-    private EncodedRecord PatchOf(List<PgColumn> columns, ReadOnlySpan<object?> values)
+    private EncodedRecord PatchOf(List<PgColumn> columns, IEnumerable<object?> values)
     {
         _changed ??= _constraints.Judge.Shapes.Intern([.. columns.Select(column => column.Name)]);
         _buffer.BeginRecord();

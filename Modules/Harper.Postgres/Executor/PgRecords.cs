@@ -206,7 +206,7 @@ internal sealed class PgRecords(
     /// <param name="row">The key, and then the new values of these columns.</param>
     private void Change(List<PgColumn> columns, object?[] row, EncodedRecord before, WriteCondition condition)
     {
-        var (change, write) = declared!.Changed(columns, row.AsSpan(1), before, condition);
+        var (change, write) = declared!.Changed(columns, row.Skip(1), before, condition);
         locks?.AddWrite(_table.Definition, write);
         if (change.MovedFrom is null)
         {

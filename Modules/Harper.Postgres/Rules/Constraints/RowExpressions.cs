@@ -96,10 +96,12 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
 
     private bool TryReuse(Compiled compiled)
     {
-        if (compiled.Run.Session == Context) return true;
+        if (compiled.User == this) return true;
         if (compiled.Placeholders is null || !ReferenceEquals(compiled.Schema, Schema)) return false;
         compiled.Run.Restart(host, Context);
-        return compiled.Placeholders.TryAssign([], compiled.Run);
+        compiled.User = null;
+        if (compiled.Placeholders.TryAssign([], compiled.Run)) compiled.User = this;
+        return compiled.User == this;
     }
 
     private Compiled Compile(TableDeclaration table, string expression, ColumnType? type, Placeholders? placeholders)
@@ -112,7 +114,7 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
         var result = ColumnOf("", type ?? StoredTypeOf(value.Type));
         value = lowering.Convert(value, result.Type, CastPlace.Assignment);
         if (value.Value.Parts().Any(part => part is Call { Detail: not null })) throw PgError.NotServed("a sub-select in the definition of a table");
-        return new Compiled(new Formulas(run).Of(value.Value), read, result, run, placeholders, Schema);
+        return new Compiled(new Formulas(run).Of(value.Value), read, result, run, placeholders, Schema) { User = this };
 
         Typed Use(ColumnDeclaration column, int at)
         {
@@ -126,7 +128,11 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
 
     /// <param name="Columns">In the order of their slots.</param>
     private sealed record Compiled(
-        Formula Formula, List<PgColumn> Columns, PgColumn Result, SqlRun Run, Placeholders? Placeholders, DatabaseSchema Schema);
+        Formula Formula, List<PgColumn> Columns, PgColumn Result, SqlRun Run, Placeholders? Placeholders, DatabaseSchema Schema)
+    {
+        /// <summary>Whose values its placeholders have.</summary>
+        public RowExpressions? User { get; set; }
+    }
 
     private readonly record struct CompiledKey(string Text, ColumnType? Type, string Settings);
 }

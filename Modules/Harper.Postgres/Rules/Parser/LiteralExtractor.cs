@@ -22,7 +22,7 @@ internal sealed class LiteralExtractor(string text)
     private Token _last;
     private int _at, _copied;
 
-    private enum Clause { Other, Values, ConflictTarget, Arguments }
+    private enum Clause { Other, Values, Ordering, ConflictTarget, Arguments }
 
     /// <summary>An operator is whatever a value can follow, including a comma, an opening parenthesis and AND.</summary>
     private enum Token { None, Operator, Operand, Distinct, Keyword }
@@ -104,13 +104,22 @@ internal sealed class LiteralExtractor(string text)
             "on" when _last == Token.Distinct => (_clause, Token.Operand),
             "where" or "set" or "values" or "on" => (Clause.Values, Token.Operator),
             "and" or "or" or "not" or "in" or "between" or "like" or "ilike" or "exists" or "any" => (_clause, Token.Operator),
-            "select" or "from" or "join" or "as" or "by" or "having" or "limit" or "offset" or "fetch" or "returning" or "do" =>
+            "select" or "from" or "join" or "as" or "having" or "limit" or "offset" or "fetch" or "returning" or "do" =>
                 (Clause.Other, Token.Keyword),
+            "by" => (Clause.Ordering, Token.Keyword),
             "conflict" => (Clause.ConflictTarget, Token.Keyword),
             "distinct" => (_clause, Token.Distinct),
             _ => (_clause, Token.Operand),
         };
-        if (_clause is Clause.Other or Clause.Values || (_clause == Clause.ConflictTarget && word is "do")) _clause = clause;
+
+        // SET and VALUES can also be names, as in ORDER BY set, 2.
+        var mayLeave = _clause switch
+        {
+            Clause.Ordering => word is "select",
+            Clause.ConflictTarget => word is "do",
+            _ => _clause != Clause.Arguments,
+        };
+        if (mayLeave) _clause = clause;
         _last = token;
 
         // E'...' and U&'...' have escapes of their own.
