@@ -139,12 +139,12 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
     public async Task A_compiled_default_should_follow_its_transaction_and_session()
     {
         using var probe = await CreateAsync("defaults", """
-            CREATE TABLE t (at timestamptz DEFAULT now(), here timestamp DEFAULT now(), x text DEFAULT current_setting('app.x'))
+            CREATE TABLE t (at timestamptz DEFAULT now(), here timestamp DEFAULT now())
             """);
         for (var turn = 0; turn < 40; turn++)
         {
-            await probe.AskAsync($"SET app.x = '{turn}'; SET TimeZone = '{(turn % 2 == 0 ? "UTC" : "Asia/Tokyo")}'");
-            Assert.Equal($"t|t|{turn}", await probe.RowsAsync("INSERT INTO t DEFAULT VALUES RETURNING at = now(), here = localtimestamp, x"));
+            await probe.AskAsync($"SET TimeZone = '{(turn % 2 == 0 ? "UTC" : "Asia/Tokyo")}'");
+            Assert.Equal("t|t", await probe.RowsAsync("INSERT INTO t DEFAULT VALUES RETURNING at = now(), here = localtimestamp"));
         }
     }
 

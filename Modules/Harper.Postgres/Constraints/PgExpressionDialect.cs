@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Harper.Core.Commit;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
@@ -12,6 +13,7 @@ using Harper.Core.Sql.Indexes;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Values;
 
 namespace Harper.Actors.Postgres;
 
@@ -19,6 +21,8 @@ namespace Harper.Actors.Postgres;
 internal sealed class PgExpressionDialect : IExpressionDialect, IIndexBinder
 {
     public static readonly PgExpressionDialect Instance = new();
+
+    private static readonly ConditionalWeakTable<PgSettings, StrongBox<PgSettings>> LastSettings = [];
 
     private static readonly PgSettings OfNode = new("harper", "")
     {
@@ -28,8 +32,7 @@ internal sealed class PgExpressionDialect : IExpressionDialect, IIndexBinder
     };
 
     /// <summary>Computes in UTC, so that all nodes and sessions judge a row alike.</summary>
-    public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) =>
-        Open(database, schema, OfNode, DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now)));
+    public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) => new LazyExpressions(database, schema, now);
 
     /// <summary>For the defaults of a session, which follow its zone, its user and the beginning of its transaction.</summary>
     public static IExpressions Open(DatabaseName database, DatabaseSchema schema, PgSettings settings, DateTimeOffset began)
@@ -51,11 +54,25 @@ internal sealed class PgExpressionDialect : IExpressionDialect, IIndexBinder
     private static RowHost HostOf(DatabaseName database, DatabaseSchema schema) =>
         new(new DatabaseCatalog(database, System.Collections.Frozen.FrozenDictionary<TableName, TableDefinition>.Empty) { Schema = schema });
 
-    private static PgSettings SettingsIn(DatabaseName database, PgSettings settings) =>
-        (settings with { Database = database.Value }).With("search_path", PgNames.Quoted(database.Value));
+    private static PgSettings SettingsIn(DatabaseName database, PgSettings settings)
+    {
+        var last = LastSettings.GetOrCreateValue(settings);
+        return last.Value is { } known && known.Database == database.Value ? known
+            : last.Value = (settings with { Database = database.Value }).With("search_path", PgNames.Quoted(database.Value));
+    }
 
     private static PgLowering LoweringOn(RowHost host, DatabaseName database) => new(
         new PgContext(host, SettingsIn(database, OfNode), DateTimeOffset.UnixEpoch), new SqlRun(host, new SqlText(""), 0) { IsTyped = true }, [], []);
+
+    /// <summary>Every write asks for expressions, but most tables have none.</summary>
+    private sealed class LazyExpressions(DatabaseName database, DatabaseSchema schema, double now) : IExpressions
+    {
+        private IExpressions Opened => field ??= Open(database, schema, OfNode, DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now)));
+
+        public ReadOnlyMemory<byte> Compute(
+            TableDeclaration table, string expression, ColumnType? type, in EncodedRecord row, Func<string, long>? next = null) =>
+            Opened.Compute(table, expression, type, row, next);
+    }
 
     /// <summary>All that an expression over one row may use: the clock, chance, and the types of its database.</summary>
     private sealed class RowHost(DatabaseCatalog catalog) : ISqlHost, ISqlNode
