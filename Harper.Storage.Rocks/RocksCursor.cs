@@ -1,3 +1,4 @@
+using Harper.Core;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -13,7 +14,7 @@ namespace Harper.Storage.Rocks;
 internal sealed class RocksCursor(RocksSnapshot snapshot, Family family) : IStoreCursor
 {
     /// <summary>Skipping this many keys costs about as much as entering the slow path.</summary>
-    private const int MaxSkipped = 128;
+    private const int UsualMaxSkipped = 128;
 
     /// <summary>A range is read a second time before it is cached, which a long scan should not pay for each of its gaps.</summary>
     private const int MaxAddedRanges = 16;
@@ -25,6 +26,7 @@ internal sealed class RocksCursor(RocksSnapshot snapshot, Family family) : IStor
 
     /// <summary>Where the move began. It looks for the first key at or after this one, or backward for the last key before it.</summary>
     private readonly ByteBuilder _origin = new(64);
+    private readonly int _maxSkipped = Math.Max(1, Threshold.SkippedKeys.Piece(int.MaxValue, UsualMaxSkipped));
     private RocksIterator? _fast, _slow, _current;
     private byte[] _from = [];
     private byte[]? _to;
@@ -51,7 +53,7 @@ internal sealed class RocksCursor(RocksSnapshot snapshot, Family family) : IStor
 
     private KeyRangeSet EmptyRanges => UsesEmptyRanges ? _snapshot.EmptyRanges(family) : KeyRangeSet.Empty;
 
-    private RocksIterator Fast => _fast ??= new RocksIterator(_snapshot, family, FillsCache, UsesEmptyRanges ? MaxSkipped : 0);
+    private RocksIterator Fast => _fast ??= new RocksIterator(_snapshot, family, FillsCache, UsesEmptyRanges ? _maxSkipped : 0);
 
     private RocksIterator Slow => _slow ??= new RocksIterator(_snapshot, family, FillsCache, maxSkipped: 0);
 
@@ -124,7 +126,7 @@ internal sealed class RocksCursor(RocksSnapshot snapshot, Family family) : IStor
             var fast = Fast;
             if (isStep) fast.Step(backward);
             else if (!TrySeek(fast, backward)) return;
-            if (SkipTombstones(fast, backward, MaxSkipped)) _current = fast;
+            if (SkipTombstones(fast, backward, _maxSkipped)) _current = fast;
             else if (fast.Valid || fast.GaveUp) MoveSlowly(backward);
         }
         catch (RocksDbException exception)

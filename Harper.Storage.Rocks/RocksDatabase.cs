@@ -78,7 +78,10 @@ internal sealed unsafe class RocksDatabase : IDisposable
     }
 
     /// <summary>Rewrites the lowest files too, because they keep the keys of deletes.</summary>
-    public void Compact()
+    public void Compact() => Compact(Families);
+
+    /// <inheritdoc cref="Compact()"/>
+    public void Compact(IntPtr[] families)
     {
         const byte always = 2;
         lock (_compacting) _compactions++;
@@ -88,7 +91,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
             Native.Instance.rocksdb_compactoptions_set_bottommost_level_compaction(options, always);
             Flush(wait: true);
             var failedBefore = Figure("background-errors", _all[0]);
-            foreach (var family in Families) Native.Instance.rocksdb_compact_range_cf_opt(Handle, family, options, (byte*)null, 0, (byte*)null, 0);
+            foreach (var family in families) Native.Instance.rocksdb_compact_range_cf_opt(Handle, family, options, (byte*)null, 0, (byte*)null, 0);
             Blobs.Purge();
 
             // The call itself reports no failure.

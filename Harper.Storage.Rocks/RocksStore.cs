@@ -19,7 +19,12 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>How long <see cref="TryRecover"/> waits for readers. If one takes longer, the store is opened anew at another attempt.</summary>
     private static readonly TimeSpan PausePatience = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long <see cref="TryReopen"/> waits for readers, while writes and new reads wait too.</summary>
+    private static readonly TimeSpan ReopenPatience = TimeSpan.FromMilliseconds(200);
+
     private readonly Func<RocksDatabase> _open;
+    private readonly IStorePlatform _platform;
+    private readonly RocksFolders _folders;
     private RocksDatabase? _opened;
     private IntPtr[] _families;
     private readonly ReadOptions _read = new();
@@ -34,8 +39,9 @@ public sealed unsafe class RocksStore : IOrderedStore
     private int _damaged;
     private RocksBatch? _spare;
 
-    private RocksStore(Func<RocksDatabase> open, string folder, StoreDamage? tornEnd, RocksSettings settings)
+    private RocksStore(Func<RocksDatabase> open, string folder, StoreDamage? tornEnd, RocksSettings settings, RocksSharedMemory memory)
     {
+        (_platform, _folders) = (settings.Platform, new RocksFolders(this, settings, memory));
         (_open, _opened, Folder, TornEnd) = (open, open(), folder, tornEnd);
         _families = _opened.Families;
         _mark = WrittenMark.Open(folder, Last);
@@ -51,6 +57,8 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     public bool Recovers => true;
 
+    IStoreFolders IOrderedStore.Folders => _folders;
+
     private RocksDatabase Database => _opened ?? throw new StoreException(StoreFault.Failed, $"the store in {Folder} is closed until its disk can be written");
 
     private ulong Last => Native.Instance.rocksdb_get_latest_sequence_number(Database.Handle);
@@ -60,11 +68,12 @@ public sealed unsafe class RocksStore : IOrderedStore
         try
         {
             Directory.CreateDirectory(folder);
+            StoreReplacement.Finish(folder, settings.Platform);
             var found = StoreInspection.Of(folder);
             if (found.Damage.Count > 0) throw RocksFaults.Damaged(folder, found.Damage);
             return new RocksStore(
                 () => new RocksDatabase(RocksOptions.ForDatabase(settings, memory), folder, RocksOptions.ForFamilies(settings, memory)),
-                folder, found.TornEnd, settings);
+                folder, found.TornEnd, settings, memory);
         }
         catch (RocksDbException exception)
         {
@@ -89,7 +98,7 @@ public sealed unsafe class RocksStore : IOrderedStore
                 () => new RocksDatabase(
                     RocksOptions.ForDatabase(settings, memory).SetWalRecoveryMode(Recovery.SkipAnyCorruptedRecords),
                     folder, RocksOptions.ForFamilies(settings with { CompactsAutomatically = false }, memory)),
-                folder, null, settings);
+                folder, null, settings, memory);
         }
         catch (RocksDbException exception)
         {
@@ -268,6 +277,12 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     void IOrderedStore.CollectBlobGarbage() => Maintain(database => database.Blobs.Collect());
 
+    void IOrderedStore.Purge(Family family, byte[] from, byte[] to) => Maintain(database => RangePurge.Run(this, database, family, from, to));
+
+    void IOrderedStore.PurgeDeletedBlobs() => Maintain(database => database.Compact([database.Families[(int)Family.Blobs]]));
+
+    internal void SyncLog() => Maintain(database => Native.Instance.rocksdb_flush_wal(database.Handle, 1));
+
     private void Maintain(Action<RocksDatabase> work)
     {
         _users.Enter();
@@ -355,14 +370,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         if (!RocksRoom.CanWrite(Folder) || !_users.Pause(PausePatience)) return false;
         try
         {
-            Interlocked.Exchange(ref _spare, null)?.Release();
-            Interlocked.Exchange(ref _opened, null)?.Dispose();
-            _mark.Dispose();
-            _emptyRows.Clear();
-            _emptyIndex.Clear();
-            _opened = _open();
-            _families = _opened.Families;
-            _mark = WrittenMark.Open(Folder, Last);
+            Reopen();
             return true;
         }
         catch (Exception failed) when (failed is RocksDbException or IOException or UnauthorizedAccessException)
@@ -373,6 +381,40 @@ public sealed unsafe class RocksStore : IOrderedStore
         {
             _users.Resume();
         }
+    }
+
+    /// <summary>Closes the database, lets the caller change its files, and opens it again. False: a reader did not leave in time.</summary>
+    internal bool TryReopen(Action whileClosed)
+    {
+        if (!_users.Pause(ReopenPatience)) return false;
+        try
+        {
+            Reopen(whileClosed);
+            return true;
+        }
+        catch (Exception failed) when (failed is RocksDbException or IOException or UnauthorizedAccessException)
+        {
+            Interlocked.Exchange(ref _opened, null)?.Dispose();
+            throw new StoreException(StoreFault.Failed, $"The files in {Folder} could not be replaced: {failed.Message}", failed);
+        }
+        finally
+        {
+            _users.Resume();
+        }
+    }
+
+    private void Reopen(Action? whileClosed = null)
+    {
+        Interlocked.Exchange(ref _spare, null)?.Release();
+        Interlocked.Exchange(ref _opened, null)?.Dispose();
+        _mark.Dispose();
+        _emptyRows.Clear();
+        _emptyIndex.Clear();
+        whileClosed?.Invoke();
+        StoreReplacement.Finish(Folder, _platform);
+        _opened = _open();
+        _families = _opened.Families;
+        _mark = WrittenMark.Open(Folder, Last);
     }
 
     /// <summary>Translates a failure of RocksDB. Damage is also noted beside the files, so that the next start knows of it.</summary>
@@ -387,7 +429,9 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     internal bool Get(IntPtr options, Family family, ReadOnlySpan<byte> key, IBufferWriter<byte> value)
     {
-        _users.Enter();
+        // Any other options are those of a snapshot, which a pause waits for.
+        if (options == _read.Handle) _users.Enter();
+        else _users.Reenter();
         try
         {
             return Get(options, _families[(int)family], key, value, 1024);

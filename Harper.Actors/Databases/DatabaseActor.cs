@@ -165,6 +165,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         {
             DeletedData = _deleted,
             Meter = new Metrics.DatabaseMeter(_name, _services, _queue),
+            Snapshots = SnapshotsOf(engine, store),
         };
         var parent = Context.Parent;
         store.Damaged += damage => parent.Tell(new DatabaseProtocol.Damaged(_name, damage));
@@ -179,6 +180,15 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         Context.Parent.Tell(new DatabaseProtocol.Opened(_name, _handle));
     }
 
+    private DatabaseSnapshots? SnapshotsOf(IDatabaseEngine engine, IOrderedStore store)
+    {
+        if (_name.IsSystem || engine is not DatabaseEngine stored || store.Folders is not { } folders) return null;
+        return new DatabaseSnapshots(stored, folders, _engine!, new SnapshotThread(), () => _services.Clock.NowMs)
+        {
+            Log = text => _log.Info("Database [{0}] {1}", _name, text),
+        };
+    }
+
     // Transactions from the future wait in quarantine until their time has come (rule 24).
     private void OnQuarantineDue()
     {
@@ -186,6 +196,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
             _handle!.CommitAsync(new CommitRequest.ReleaseQuarantine()).PipeTo(Self);
         if (_state == "open") RestWhenIdle(_engine!.Statistics.Commits);
         if (_state != "open") return;
+        _handle!.Snapshots?.RemoveUnused(isDiskFull: _handle.RefusesWrites is not null);
         foreach (var work in (Task?[])[_dropped!.Look(), _deleted!.Poll()])
             work?.PipeTo(Self, success: () => new Freed(null), failure: error => new Freed(error.GetBaseException().Message));
     }

@@ -32,6 +32,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public WriteRefusal Refusal => refusal;
 
+    public DatabaseSnapshots? Snapshots { get; init; }
+
     public bool IsOpen => !queue.IsClosed;
 
     public Core.Routing.DirectStreams Streams { get; } = new();

@@ -173,7 +173,7 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
         }
     }
 
-    private T Reading<T>(Func<T> read)
+    internal T Reading<T>(Func<T> read)
     {
         Enter();
         try { return read(); }

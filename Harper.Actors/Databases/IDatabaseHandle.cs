@@ -49,6 +49,9 @@ public interface IDatabaseHandle
     /// <summary>Null: nothing runs beside the requests.</summary>
     internal Tables.SurveysAside? Surveys => null;
 
+    /// <summary>Null: the database is only copied row by row.</summary>
+    internal DatabaseSnapshots? Snapshots => null;
+
     /// <inheritdoc cref="CommitBell.Next"/>
     internal Task NextCommit => Task.Delay(10);
 

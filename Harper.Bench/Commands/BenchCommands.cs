@@ -42,6 +42,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Runs(ScaleCommand.Create(), ScaleCommand.Execute));
         root.Subcommands.Add(Runs(LargeTableCommand.Create(), LargeTableCommand.Execute));
         root.Subcommands.Add(Runs(VectorsCommand.Create(), VectorsCommand.Execute));
+        root.Subcommands.Add(Runs(RecoveryCommand.Create(), RecoveryCommand.Execute));
         root.Subcommands.Add(Micro());
         root.Subcommands.Add(Runs(LinkCommand.Create(), LinkCommand.Execute));
         root.Subcommands.Add(Gate());

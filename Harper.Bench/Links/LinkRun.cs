@@ -81,7 +81,7 @@ internal sealed class LinkRun : IDisposable
     private BenchNode Start(int number)
     {
         var address = $"{_setting.Prefix}.{number}";
-        var node = new BenchNode(_setting.System, $"n{number}", address, _setting.Folder) { AdvertisedUrl = UrlOf(address) };
+        var node = new BenchNode(_setting.System, $"n{number}", address, _setting.Folder) { AdvertisedUrl = UrlOf(address), UsesSnapshots = false };
         node.Start();
         return node;
     }

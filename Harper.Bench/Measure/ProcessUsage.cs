@@ -36,6 +36,9 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
         return ticks / TicksPerSecond;
     }
 
+    /// <summary>CPU seconds of the programs that this process has run to their end.</summary>
+    public static double CpuSecondsOfEndedChildren() => Fields("/proc/self")[13..15].Sum(Number) / TicksPerSecond;
+
     /// <summary>CPU seconds that the whole machine was busy.</summary>
     public static double MachineBusySeconds()
     {

@@ -22,6 +22,9 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
     /// <summary>Not empty: the node is a leaf of these.</summary>
     public string[] Hubs { get; init; } = [];
 
+    /// <summary>False: the node copies and is copied row by row.</summary>
+    public bool UsesSnapshots { get; init; } = true;
+
     /// <summary>Where peers reach the node; null: at its own port.</summary>
     public string? AdvertisedUrl { get; init; }
 
@@ -133,6 +136,7 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
             settings["HARPER_CONFIG"] = certificates.ConfigOf(address);
         }
         if (PostgresPort is { } port) settings["POSTGRES_PORT"] = $"{address}:{port}";
+        if (!UsesSnapshots) settings["REPLICATION_SNAPSHOTS"] = "false";
         if (Hubs.Length > 0) settings["REPLICATION_HUBS"] = string.Join(',', Hubs);
         if (routes.Length > 0) settings["REPLICATION_ROUTES"] = $"[{string.Join(',', routes.Select(route => $"\"{scheme}://{route}:9933\""))}]";
         return settings;

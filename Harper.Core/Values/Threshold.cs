@@ -22,6 +22,7 @@ internal enum Threshold
     RowsForSurveysAside,
 
     // Running a search.
+    SkippedKeys,
     RecordsBeforeWayOut,
     SortedBytes,
     StepsBeforePause,

@@ -115,6 +115,7 @@ internal sealed record StatusLine(string Peer, string Database, bool Connected, 
         {
             if (Copy is not { } copy) return "";
             var words = new StringBuilder(IsGiven ? "giving a copy" : "copying");
+            if (Number(copy, "snapshotBytes") is { } size) words.Append(CultureInfo.InvariantCulture, $" a snapshot of {size / 1e6:N1} MB");
             if (StatusPicture.Text(copy, "table") is { Length: > 0 } table) words.Append(CultureInfo.InvariantCulture, $"{(IsGiven ? " of" : "")} {table}");
             words.Append(CultureInfo.InvariantCulture, $": {Number(copy, "records") ?? 0:N0}");
             if (Number(copy, "totalRecords") is { } total) words.Append(CultureInfo.InvariantCulture, $" of {total:N0}");

@@ -139,6 +139,7 @@ internal sealed class NodeComposition
         InboundBytesOfProcess = memory.AtMost(settings.InboundBytesOfProcess, 4),
         WholeBytes = memory.WholeBytes,
         CopyTimeout = config.CopyTimeout,
+        UsesSnapshots = config.UsesSnapshots,
         BlobTimeout = config.BlobTimeout,
         InFlightTransactions = Math.Min(settings.InFlightTransactions, config.RecordConcurrency ?? int.MaxValue),
     };

@@ -119,6 +119,8 @@ public sealed record ReplicationConfig
     /// <summary>A copy that makes no progress for this long ends, and resumes where it stopped.</summary>
     public required TimeSpan CopyTimeout { get; init; }
 
+    internal bool UsesSnapshots { get; init; } = true;
+
     /// <summary>How long a record waits for the content of its blobs, counted from the last piece that arrived.</summary>
     public TimeSpan BlobTimeout { get; init; } = TimeSpan.FromMinutes(2);
 

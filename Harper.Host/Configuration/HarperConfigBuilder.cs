@@ -97,6 +97,7 @@ internal static class HarperConfigBuilder
             PingTimeout = values.Get<TimeSpan?>(PingTimeout) ?? 2 * interval,
             CompareInterval = values.Get<TimeSpan>(CompareInterval),
             CopyTimeout = values.Get<TimeSpan>(CopyTimeout),
+            UsesSnapshots = values.Get<bool>(SnapshotCopies),
             BlobTimeout = values.Get<TimeSpan>(BlobTimeout),
             MaxPayloadBytes = values.Get<long>(MaxPayload),
             RecordConcurrency = (int?)values.Given<long?>(RecordConcurrency),

@@ -11,7 +11,7 @@ internal static class StoreFiles
 
     /// <summary>Whether the folder has files of a store. Without the file CURRENT, which names the manifest, the store is damaged but still counts.</summary>
     public static bool Any(string folder) =>
-        File.Exists(CurrentOf(folder))
+        File.Exists(CurrentOf(folder)) || StoreReplacement.IsPending(folder)
         || (Directory.Exists(folder) && (Manifests(folder).Any() || Logs(folder).Any() || Tables(folder).Concat(Blobs(folder)).Any()));
 
     public static IEnumerable<string> Manifests(string folder) => Directory.EnumerateFiles(folder, "MANIFEST-*");

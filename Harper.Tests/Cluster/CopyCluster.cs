@@ -24,6 +24,7 @@ internal sealed class CopyCluster : IAsyncDisposable
         string[] addresses = [.. Enumerable.Range(2, nodes).Select(i => $"{prefix}.{i}")];
         Nodes = [.. addresses.Select((address, i) => new DemoNode($"n{i}", address, _folder, "Abc1234!", new Dictionary<string, string>
         {
+            ["REPLICATION_SNAPSHOTS"] = "false",
             ["REPLICATION_ROUTES"] = $"[{string.Join(',', addresses.Where(other => other != address).Select(other => $"\"{other}\""))}]",
         }))];
 

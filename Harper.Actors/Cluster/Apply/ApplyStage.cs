@@ -7,6 +7,7 @@ using Harper.Actors.Routing;
 using Harper.Core;
 using Harper.Core.Commit;
 using Harper.Core.Sessions;
+using Harper.Core.Snapshots;
 
 namespace Harper.Actors.Apply;
 
@@ -34,6 +35,7 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
         private readonly Queue<ReceivingEffect.Apply> _waiting = new();
         private readonly Queue<(Task<CommitResult>? Answer, ReceivingEffect.Apply Item)> _inFlight = new();
         private readonly RequestChain _chain = new();
+        private readonly CancellationTokenSource _stopped = new();
         private long _inFlightBytes;
         private bool _failed, _isBorrowing;
 
@@ -48,6 +50,8 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
 
         public override void PreStart() =>
             _session.Tell(new ApplyProtocol.Ready(GetAsyncCallback<ImmutableArray<ReceivingEffect.Apply>>(OnApply)), ActorRefs.NoSender);
+
+        public override void PostStop() => _stopped.Cancel();
 
         private static CommitResult.Rejected? FailureOf(Task<CommitResult>? answer) => answer switch
         {
@@ -70,11 +74,22 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
                 && (_inFlightBytes < _maxBytes || _inFlight.Count == 0))
             {
                 if (AwaitsLoan()) return;
+
+                // The install needs the definitions and the cursor that went to the writer before it.
+                if (_waiting.Peek().Request is SnapshotStep.Install && _inFlight.Count > 0) return;
                 var item = _waiting.Dequeue();
                 var request = item.Request is { } own ? (Loans?.Complete(own) ?? own) with { Chain = _chain } : null;
-                _inFlight.Enqueue((request is null ? null : _database.CommitForWritersTurnAsync(request), item));
+                _inFlight.Enqueue((request is null ? null : RunAsync(request), item));
                 _inFlightBytes += item.Bytes;
             }
+        }
+
+        private Task<CommitResult> RunAsync(CommitRequest request)
+        {
+            if (request is not SnapshotStep step) return _database.CommitForWritersTurnAsync(request);
+            return _database.RefusesWrites is { } reason
+                ? Task.FromResult<CommitResult>(new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{_database.Name}' takes no writes: {reason}"))
+                : _database.Snapshots!.RunAsync(step, _stopped.Token);
         }
 
         private bool AwaitsLoan()

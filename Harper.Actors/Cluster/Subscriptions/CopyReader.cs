@@ -13,6 +13,9 @@ internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, Strea
     private readonly ReplicaCopy? _replicas = source.Supplied is { } supplied ? new(supplied, plan, source.Settings.CopyChunkRows) : null;
     private Next _next;
 
+    /// <summary>Null: the copy sends rows.</summary>
+    private SnapshotReader? _snapshot = SnapshotReader.For(source, plan, dialect.Output);
+
     /// <summary>Where the next chunk begins; null once the last one was read.</summary>
     private CopyPlace? _place = plan.Start;
 
@@ -48,6 +51,7 @@ internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, Strea
     /// <summary>Waiting for other nodes must not take one of the few threads that all streams share.</summary>
     public async ValueTask ReadyAsync(CancellationToken cancellation)
     {
+        if (_snapshot is not null) await _snapshot.ReadyAsync(cancellation).ConfigureAwait(false);
         if (_replicas is not null) await _replicas.Pending.WaitAsync(cancellation).ConfigureAwait(false);
         if (_next is Next.Start or Next.Chunk && NeedsWholeRows) _fetched ??= await SpreadView.OnOwnThreadAsync(Fetch, cancellation).ConfigureAwait(false);
     }
@@ -70,12 +74,14 @@ internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, Strea
 
     private SubscriptionBatch ReadChunk()
     {
+        if (_snapshot?.Read() is { } files) return files;
+        _snapshot = null;
         if (_replicas is { Pending.IsCompleted: false }) return _output.Batch();
         CopyChunkRead chunk;
         using (var view = source.Database.OpenView())
         {
             // A copy that goes on where it was cut has sent already what goes before the rows.
-            if (_place == CopyPlace.Beginning && dialect.ReadBeforeRows(view, plan)) return _output.Batch();
+            if ((_place == CopyPlace.Beginning || _place!.IsAfterSnapshot) && dialect.ReadBeforeRows(view, plan)) return _output.Batch();
             (chunk, _fetched) = (_fetched ?? (NeedsWholeRows ? Fetch() : ChunkOf(view)), null);
         }
 

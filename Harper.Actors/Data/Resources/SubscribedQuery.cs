@@ -61,9 +61,8 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     public bool HasOffset => query.Offset > 0;
 
     /// <summary>The table as it is now.</summary>
-    public TableDefinition Definition => table.Database.Engine.Catalog.Find(table.Definition.Name) is { } now && now.Id == table.Definition.Id
-        ? now
-        : throw OperationError.NotFound($"Table '{this}' was dropped");
+    public TableDefinition Definition => table.Database.Engine.Catalog.FindSame(table.Definition)
+        ?? throw OperationError.NotFound($"Table '{this}' was dropped");
 
     /// <summary>The rows that exist for the reader while the table is so defined; null: all.</summary>
     public RowTest? RuleUnder(TableDefinition definition) => reader.Caller.Rules?.On(table.Database.Engine.Catalog, definition)?.Shown;

@@ -29,6 +29,7 @@ internal sealed class CommitActor : DescribedActor, IWithTimers
         _refusal = handle.Refusal;
         _queue = queue;
         _writer = new GroupWriter(engine, queue, tail, handle, services, Context.GetLogger());
+        handle.Snapshots?.BetweenCommits = _writer.Install;
         Receive<CommitProtocol.Wake>(_ => WriteOneGroup(Self));
         Receive<CommitProtocol.Drain>(_ => OnDrain());
         Receive<Failed>(failed => OnFailed(failed.Failure));

@@ -7,6 +7,7 @@ using Harper.Actors.TransactionLog;
 using Harper.Core.Commit;
 using Harper.Core.Positions;
 using Harper.Core.Sessions;
+using Harper.Core.Snapshots;
 using Harper.Core.Storage;
 
 namespace Harper.Actors.Commit;
@@ -149,6 +150,19 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         log.Warning("Database [{0}] takes writes again", engine.Name);
         handle.RaiseWritesAgain();
         return true;
+    }
+
+    /// <summary>Lets the calling thread install a snapshot while no group is written.</summary>
+    public InstallOutcome Install(Func<InstallOutcome> install)
+    {
+        using var turn = _turn.EnterScope();
+        if (queue.IsClosed) throw new OperationCanceledException();
+        var outcome = install();
+        if (outcome != InstallOutcome.Installed) return outcome;
+        handle.Unlogged.Committed(engine);
+        handle.Commits.Ring();
+        handle.RaiseSchemaChanged();
+        return outcome;
     }
 
     private void Count(CommitOutcome outcome, long started)

@@ -74,6 +74,10 @@ public static class ConfigCatalogue
     public static readonly ConfigKey PingInterval = Add(new("replication.pingInterval", Milliseconds) { Default = "30000", Min = 100, Max = Day, SetByNodes = true, Says = "How often a quiet connection is tried" });
     public static readonly ConfigKey PingTimeout = Add(new("replication.pingTimeout", Milliseconds) { Min = 100, Max = Day, SetByNodes = true, Says = "How long a connection may be silent before it is closed; twice `replication.pingInterval` by default" });
     public static readonly ConfigKey CompareInterval = Add(new("replication.compareInterval", Duration) { Default = "1h", SetByNodes = true, Says = "How often nodes compare their tables with peers with which nothing is on its way, and heal what differs; 0: never. Not in the original" });
+    internal static readonly ConfigKey SnapshotCopies = Add(new("replication.snapshots", Flag)
+    {
+        Default = "true", Says = "A joining node gets a large database as a snapshot of its files. If false on either node, it is copied row by row",
+    });
     public static readonly ConfigKey CopyTimeout = Add(new("replication.copyTimeout", Milliseconds) { Default = "300000", Min = 1000, Max = Day, SetByNodes = true, Says = "A copy of a database that does not move for so long (at most a minute between our nodes, two with originals) ends and goes on from where it stopped" });
     public static readonly ConfigKey BlobTimeout = Add(new("replication.blobTimeout", Milliseconds) { Default = "120000", Min = 1000, Max = Day, SetByNodes = true, Says = "How long a record waits for the contents of its blobs, counted from their last piece; then its row comes without them" });
     public static readonly ConfigKey OperationsFromPeers = Add(new("replication.operationsFromPeers", Choice) { Default = "safe", Choices = ["safe", "all"], Says = "Which forwarded operations run here. `all`, as in the original, includes any key of `set_configuration`, authorities for clients, hosts for ssh and `read_log`: a super_user of any member can then become one here. Not in the original" });

@@ -12,6 +12,9 @@ public sealed record CopyProgress(TableName? Table, long Rows, long Bytes, long?
     /// <summary>The rows and bytes of some seconds ago, or of when this connection began or resumed the copy. The rate is measured from there.</summary>
     public CopyBeginning? Since { get; init; }
 
+    /// <summary>The size of the snapshot, from which <see cref="Rows"/> is then estimated; null: the copy consists of rows.</summary>
+    internal long? SnapshotBytes { get; init; }
+
     /// <summary>Rows and bytes per second since then; null in the first moments.</summary>
     public (double Rows, double Bytes)? RateAt(double now) =>
         Since is { } since && now - since.TimeMs is var elapsed and >= 250

@@ -10,6 +10,9 @@ public readonly record struct SessionMoment(double Now, ReplicationPositions Pos
     /// <summary>The approximate size of the log.</summary>
     public long LogBytes { get; init; }
 
+    /// <summary>Null: the database takes no snapshot.</summary>
+    internal Snapshots.SnapshotProgress? Snapshot { get; init; }
+
     /// <inheritdoc cref="Commit.EngineStatistics.IsUnsynced"/>
     internal bool IsUnsynced { get; init; }
 

@@ -65,6 +65,9 @@ public static class WireCapabilities
     /// <summary>The node takes the run of a replica with its confirmations.</summary>
     internal const string Runs = "runs-1";
 
+    /// <summary>The node can answer a request for a copy with a snapshot of its files (ADR 51).</summary>
+    internal const string Snapshots = "snapshots-1";
+
     /// <summary>The node derives tables from what SQL has declared. Only such nodes get a database that has declarations.</summary>
     internal const string Schemas = "schemas-1";
 
@@ -89,6 +92,7 @@ public static class WireCapabilities
     /// <summary>What every node of this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
     [
+        Snapshots,
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
         Schemas, PersonRoles, ReplicaRole, OnlineSchemas,
         WriteIntents, TableRenames,

@@ -329,7 +329,11 @@ public abstract record CommitRequest
 
     /// <summary>In a restore: applies and logs an entry again.</summary>
     /// <param name="Shared">The tables whose rows will be united with those of other nodes.</param>
-    internal sealed record Replay(TransactionLog.LoggedTransaction Entry, IReadOnlySet<TableName> Shared) : CommitRequest;
+    internal sealed record Replay(TransactionLog.LoggedTransaction Entry, IReadOnlySet<TableName> Shared) : CommitRequest
+    {
+        /// <summary>The tables up to this ID have the entry's changes already, so these are only logged.</summary>
+        public int AppliedUpToTable { get; init; }
+    }
 
     /// <summary>In a restore: replaces rows.</summary>
     internal sealed record PutRows(List<Journal.RowImage> Rows) : CommitRequest

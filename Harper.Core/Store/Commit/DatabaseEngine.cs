@@ -14,7 +14,7 @@ namespace Harper.Core.Commit;
 /// The engine of one database. It owns the store. One thread commits, and positions and log show a commit only once its batch is durable. When the store fails,
 /// the engine stops; recovering or the next opening reads from the disk what was written.
 /// </summary>
-public sealed class DatabaseEngine : IDatabaseEngine
+public sealed partial class DatabaseEngine : IDatabaseEngine
 {
     /// <summary>Beside a larger batch a sync costs little.</summary>
     private const int MostUnsyncedBytes = 64 << 10;
@@ -149,8 +149,17 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     public bool TryReadLatest(DatabaseCatalog catalog, TableDefinition table, RecordKey key, double now, out VisibleRecord record)
     {
-        var state = _state;
-        if (!new ReadView(state, catalog, new LatestOfStore(state.Store), _statistics, now).TryRead(table, key, out record)) return false;
+        var (generation, state) = (_generation, _state);
+        try
+        {
+            if (!new ReadView(state, catalog, new LatestOfStore(state.Store), _statistics, now).TryRead(table, key, out record)) return false;
+        }
+        catch (Exception) when (WasReplacedSince(generation) || !ReferenceEquals(catalog.Successors, state.Successors))
+        {
+            record = default;
+            return false;
+        }
+
         lock (_changing) return ReferenceEquals(catalog, _catalog) && !state.Blobs.Any && catalog.Schema.IntentTables.IsEmpty;
     }
 
@@ -164,9 +173,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
         from mark in table.KeyMarks.All
         select new UsedKey(Name.Value, table.Name.Value, mark, Math.Floor(table.Stored.DroppedAt ?? now));
 
-    public LogStretch ReadLog(double after, int maxBytes) => _log.Read(after, _positions.Head, maxBytes);
+    public LogStretch ReadLog(double after, int maxBytes) => ReadLog(after, maxBytes, backwards: false);
 
-    public LogStretch ReadLogBackwards(double before, int maxBytes) => _log.ReadBackwards(before, _positions.Head, maxBytes);
+    public LogStretch ReadLogBackwards(double before, int maxBytes) => ReadLog(before, maxBytes, backwards: true);
 
     public ImmutableArray<QuarantinedTransaction> ReadQuarantine(int max)
     {
@@ -190,10 +199,10 @@ public sealed class DatabaseEngine : IDatabaseEngine
     internal List<UnloggedChange> ReadUnlogged() => UnloggedChange.Read(_state.Store);
 
     double IDatabaseEngine.DateOf(TableDefinition table, in VisibleRecord record) =>
-        SumDates.Of(_state.Store, _state.ById[table.Id], record.Key, record.Version);
+        SumDates.Of(_state.Store, _state.ById[_catalog.Current(table).Id], record.Key, record.Version);
 
     double IDatabaseEngine.UnloggedAt(TableDefinition table) => ReadUnlogged().Where(change => change.Table == table.Name).Select(change => change.At)
-        .Concat(_state.ById[table.Id].Stored.DroppedAttributes.Select(dropped => dropped.Life.At))
+        .Concat(_state.ById[_catalog.Current(table).Id].Stored.DroppedAttributes.Select(dropped => dropped.Life.At))
         .Append(table.Declaration is { HasUnloggedColumns: true } declared ? _catalog.Schema.Versions.GetValueOrDefault(declared.RowKey) : 0).Max();
 
     long IDatabaseEngine.ChangedIn(TableDefinition table) => _state.ById.GetValueOrDefault(table.Id)?.ChangedIn ?? long.MaxValue;
@@ -223,7 +232,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         {
             Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
             Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided, DroppedKeys = new(_state.Commits),
-            HasBorders = _state.HasBorders,
+            HasBorders = _state.HasBorders, Successors = _state.Successors,
         };
         if (copy is { } progress)
         {

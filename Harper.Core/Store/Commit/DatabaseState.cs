@@ -54,6 +54,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public int LastTableId { get; set; }
 
+    /// <inheritdoc cref="DatabaseCatalog.Successors"/>
+    public ImmutableDictionary<Guid, Guid>? Successors { get; set; }
+
     /// <summary>The stored format. It only rises, and only with the first entry that an earlier version would misread.</summary>
     public byte Format { get; set; } = MetaKeys.Format;
 
@@ -148,6 +151,7 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     public DatabaseCatalog Catalog() => new(Name, ForReaders(hidden: false))
     {
         Schema = Schema,
+        Successors = Successors,
         Hidden = ForReaders(hidden: true),
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Key == pair.Value.Name ? pair.Value.Definition : StageOf(pair.Value, pair.Key)),
         HasRenamedTables = LastRenameAt > 0,

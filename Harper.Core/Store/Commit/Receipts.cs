@@ -13,7 +13,9 @@ namespace Harper.Core.Commit;
 internal sealed class Receipts(CommitGroup group)
 {
     /// <summary>No table has this id.</summary>
-    private static readonly byte[] Prefix = StoreKeys.Table(int.MaxValue);
+    public const int Owner = int.MaxValue;
+
+    private static readonly byte[] Prefix = StoreKeys.Table(Owner);
 
     private readonly Dictionary<(Stamp Stamp, RowAddress Row), byte[]> _added = [];
     private readonly ByteBuilder _key = new(64);

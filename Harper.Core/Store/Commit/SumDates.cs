@@ -14,7 +14,7 @@ namespace Harper.Core.Commit;
 internal static class SumDates
 {
     /// <summary>No table has this id.</summary>
-    private const int Owner = int.MaxValue - 100;
+    public const int Owner = int.MaxValue - 100;
 
     public static byte[] PrefixOf(int table) => [.. StoreKeys.Table(Owner), .. StoreKeys.Table(table)];
 

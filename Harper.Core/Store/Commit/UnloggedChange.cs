@@ -8,7 +8,7 @@ namespace Harper.Core.Commit;
 internal sealed record UnloggedChange(TableName Table, bool IsDelete, double At)
 {
     /// <summary>No table has this id. The entries outlast their tables, because a replay brings dropped tables back.</summary>
-    private const int Owner = int.MaxValue - 90;
+    public const int Owner = int.MaxValue - 90;
 
     public static void Note(CommitGroup group, TableName table, bool isDelete) => group.Batch.Put(
         Family.Index, new ByteBuilder().UInt32(Owner).Text(table.Value).Number(isDelete ? 1 : 0).Written, new ByteBuilder(8).Double(group.Now).Written);

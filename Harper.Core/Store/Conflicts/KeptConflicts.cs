@@ -13,7 +13,7 @@ internal sealed class KeptConflicts
     public const int MaxCount = 1000, MaxBytes = 16 << 20;
 
     /// <summary>No table has this id.</summary>
-    private const int Owner = int.MaxValue - 16;
+    public const int Owner = int.MaxValue - 16;
 
     private const int NumberAt = 2 * StoreKeys.TablePrefix, IdAt = NumberAt + sizeof(double);
 

@@ -17,20 +17,23 @@ internal static class RebuildResolution
     {
         var entry = request.Entry;
         group.Now = entry.Position;
-        SchemaFollowing.Precede(group, entry.Changes.Where(logged => logged.IsApplied).Select(logged => logged.Change), entry.Stamp);
+        SchemaFollowing.Precede(group, entry.Changes.Where(IsDue).Select(logged => logged.Change), entry.Stamp);
         var changes = entry.Changes.RemoveAll(logged =>
             !group.State.Tables.ContainsKey(logged.Change.Table) && !group.State.Dropped.ContainsKey(logged.Change.Table));
         foreach (ref readonly var logged in changes.AsSpan())
         {
             group.HasMessages |= logged.Change.Kind == ChangeKind.Message;
             if (logged.IsMessage) group.Properties.Add(logged.Change, entry.Stamp);
-            if (logged.IsApplied) Apply(group, logged.Change, entry.Stamp, request.Shared);
+            if (IsDue(logged)) Apply(group, logged.Change, entry.Stamp, request.Shared);
         }
 
         group.Log(entry.Stamp, entry.Previous, entry.User, changes);
         if (double.IsNaN(entry.Previous)) RemoteResolution.Saw(group, entry.Stamp);
         else RemoteResolution.AdvanceThrough(group, entry.Stamp, null);
         return new CommitResult.Applied(true);
+
+        bool IsDue(TransactionLog.LoggedChange logged) =>
+            logged.IsApplied && !(request.AppliedUpToTable > 0 && group.State.FindRows(logged.Change.Table)?.Id <= request.AppliedUpToTable);
     }
 
     public static CommitResult Resolve(CommitGroup group, CommitRequest.PutRows request)

@@ -21,7 +21,7 @@ internal sealed record JournalMark(Guid Run, Guid Incarnation, double Position, 
 internal static class RowJournal
 {
     /// <summary>No table has this id.</summary>
-    private const int Owner = int.MaxValue - 80;
+    public const int Owner = int.MaxValue - 80;
 
     private const long MaxBytes = 256 << 20;
 

@@ -209,13 +209,13 @@ internal static class PositionsStore
         MetaKeys.Put(batch, key.Written, value);
     }
 
-    private static void WriteVector(ByteBuilder to, ImmutableDictionary<NodeName, double> vector)
+    public static void WriteVector(ByteBuilder to, ImmutableDictionary<NodeName, double> vector)
     {
         to.Number(vector.Count);
         foreach (var (origin, version) in vector) to.Text(origin.Value).Double(version);
     }
 
-    private static ImmutableDictionary<NodeName, double> ReadVector(ref ByteParser parser)
+    public static ImmutableDictionary<NodeName, double> ReadVector(ref ByteParser parser)
     {
         var vector = ImmutableDictionary.CreateBuilder<NodeName, double>();
         for (var count = parser.Count(); count > 0; count--)

@@ -31,6 +31,7 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
 
     public Row? ReadRow(TableDefinition table, RecordKey key)
     {
+        table = catalog.Current(table);
         var (address, value) = _kept ??= (new ByteBuilder(64), new ByteBuilder(1024));
         StoreKeys.Row(address.Clear(), table.Id, key.Span);
         if (!snapshot.TryGet(Family.Rows, address.Written, value.Clear())) return null;
@@ -42,18 +43,29 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
 
     public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch)
     {
+        table = catalog.Current(table);
         var names = Names(table);
         var rows = new RowScan(snapshot.LiveRows(onTombstone: watch?.Tick), table, names, after, descending);
         return new RecordScan(rows, table, new VisibleRecords(now), watch);
     }
 
     public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null) =>
-        new RowScan(snapshot.SweepingCursor(Family.Rows), table, Names(table), after, descending: false);
+        new RowScan(snapshot.SweepingCursor(Family.Rows), catalog.Current(table), Names(catalog.Current(table)), after, descending: false);
 
-    public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false) =>
-        new IndexScan(this, snapshot.Cursor(Family.Index), table, attribute, range, descending);
+    public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false)
+    {
+        if (catalog.IsOutdated(table))
+        {
+            table = catalog.Current(table);
+            attribute = table.Find(attribute.Name) is { Indexed: true } present
+                ? present
+                : throw new Operations.OperationError(503, $"The index on '{attribute.Name}' is being built: send the request again");
+        }
 
-    public TableStore? StoreOf(TableDefinition table) => state.ById.TryGetValue(table.Id, out var known)
+        return new IndexScan(this, snapshot.Cursor(Family.Index), table, attribute, range, descending);
+    }
+
+    public TableStore? StoreOf(TableDefinition table) => !catalog.IsOutdated(table) && state.ById.TryGetValue(table.Id, out var known)
         ? new TableStore(state.Store, snapshot, known, table, Count(table, exact: false), statistics.Commits, now)
         {
             Computed = state.Settings.Computed,
@@ -65,6 +77,7 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     {
         if (!exact) return statistics.Rows.GetValueOrDefault(table.Name);
         var count = 0L;
+        table = catalog.Current(table);
         var names = Names(table);
         using var rows = new RowScan(snapshot.LiveRows(sweeps: true), table, names, after: null, descending: false);
         while (rows.MoveNext())
@@ -111,14 +124,14 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     public BlobPart? ReadBlob(string file, long offset) => BlobContents.Read(snapshot, file, offset);
 
     public ReadOnlyMemory<byte> ReadProperties(TableDefinition table, in VisibleRecord record) =>
-        state.Format < MetaKeys.MessageFormat || state.ById.GetValueOrDefault(table.Id) is null or { HasProperties: false }
+        state.Format < MetaKeys.MessageFormat || state.ById.GetValueOrDefault(catalog.Current(table).Id) is null or { HasProperties: false }
             ? default
-            : KeptProperties.Read(snapshot, table.Id, record.Key, record.Version);
+            : KeptProperties.Read(snapshot, catalog.Current(table).Id, record.Key, record.Version);
 
     public bool HasBlobs => state.Blobs.Any;
 
     public (Vectors.TableVectors Indexes, long Commit)? VectorsOf(TableDefinition table) =>
-        state.ById.GetValueOrDefault(table.Id)?.VectorIndexes is { } indexes ? (indexes, statistics.Commits) : null;
+        state.ById.GetValueOrDefault(catalog.Current(table).Id)?.VectorIndexes is { } indexes ? (indexes, statistics.Commits) : null;
 
     public void Dispose() => snapshot.Dispose();
 

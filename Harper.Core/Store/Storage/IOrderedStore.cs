@@ -70,6 +70,22 @@ public interface IOrderedStore : IDisposable
     /// <summary>Whether the files come from a backup and <see cref="ConfirmRestored"/> was not called since.</summary>
     bool IsRestored => false;
 
+    /// <summary>Null: the store can neither send nor receive snapshots.</summary>
+    internal IStoreFolders? Folders => null;
+
+    /// <summary>Deletes a range, and leaves no version of its keys in any file. No snapshot or cursor may be open.</summary>
+    internal void Purge(Family family, byte[] from, byte[] to)
+    {
+        using var batch = CreateBatch();
+        batch.DeleteRange(family, from, to);
+        Write(batch, sync: false);
+    }
+
+    /// <summary>Leaves no deleted blob in any file. No snapshot or cursor may be open.</summary>
+    internal void PurgeDeletedBlobs()
+    {
+    }
+
     void ConfirmRestored()
     {
     }

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 
 namespace Harper.Core.Schema;
@@ -49,6 +50,24 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     internal bool IsDropped => Tables.Count == 0 && Schema.Database.IsDropped;
 
     public TableDefinition? Find(TableName table) => Tables.GetValueOrDefault(table);
+
+    /// <summary>
+    /// Installing a snapshot gives every table a new ID and incarnation (ADR 51). This maps the old incarnations to the new ones.
+    /// Null: none was installed since the database was opened.
+    /// </summary>
+    internal ImmutableDictionary<Guid, Guid>? Successors { get; init; }
+
+    /// <summary>Whether the IDs in a definition are from before a snapshot was installed.</summary>
+    internal bool IsOutdated(TableDefinition table) =>
+        Successors is not null && Successors.ContainsKey(table.Incarnation) && FindStored(table.Name)?.Incarnation != table.Incarnation;
+
+    /// <summary>The present definition of the same table; null: it was dropped.</summary>
+    internal TableDefinition? FindSame(TableDefinition table) =>
+        FindStored(table.Name) is { } now && (IsOutdated(table) ? now.Incarnation == Successors![table.Incarnation] : now.Id == table.Id) ? now : null;
+
+    /// <summary>The definition itself, unless its IDs are outdated.</summary>
+    internal TableDefinition Current(TableDefinition table) =>
+        !IsOutdated(table) ? table : FindSame(table) ?? throw Operations.OperationError.NotFound($"Table '{Database}.{table.Name}' was dropped");
 
     /// <summary>Finds a hidden table too.</summary>
     internal TableDefinition? FindStored(TableName table) => Find(table) ?? Hidden.GetValueOrDefault(table);

@@ -389,7 +389,7 @@ public sealed class BlobContentSpecs : IDisposable
     }
 
     /// <summary>What stands in a record for content beside it: <c>[{type, size}, 0, file]</c>.</summary>
-    private static byte[] Reference(string file, string type = "text/plain")
+    internal static byte[] Reference(string file, string type = "text/plain")
     {
         byte[] content = [0x93, 0xDE, 0, 2, 0xA4, .. "type"u8, (byte)(0xA0 + type.Length), .. Encoding.ASCII.GetBytes(type), 0xA4, .. "size"u8, 9, 0, 0xD9, (byte)file.Length, .. Encoding.ASCII.GetBytes(file)];
         return [0xC7, (byte)content.Length, 0x0B, .. content];

@@ -53,6 +53,12 @@ internal enum Branch
 
     /// <summary>A change comes in the name of a node that was excluded meanwhile.</summary>
     Disbelieved,
+    SnapshotInstalled,
+    SnapshotResumed,
+
+    /// <summary>A node installs a snapshot after it has committed transactions of its own.</summary>
+    SnapshotMergedWithLog,
+
     PassedTurn,
     GapInLog,
     Settled,

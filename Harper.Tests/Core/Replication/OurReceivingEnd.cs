@@ -2,6 +2,7 @@ using Harper.Actors.Routing;
 using Harper.Core.Commit;
 using Harper.Core.Membership;
 using Harper.Core.Sessions;
+using Harper.Core.Snapshots;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Data;
@@ -110,8 +111,14 @@ internal sealed class OurReceivingEnd(SimulatedSession session, SimulatedNode no
             var apply = _waiting.Dequeue();
             var request = apply.Request ?? new CommitRequest.Positions([]);
             session.Network.Received(node, request);
-            node.Enqueue(_loans?.Complete(request) ?? request, result => Answer(apply, result));
+            if (request is SnapshotStep step) node.Enqueue(new CommitRequest.Positions([]), _ => Run(step, apply));
+            else node.Enqueue(_loans?.Complete(request) ?? request, result => Answer(apply, result));
         }
+    }
+
+    private void Run(SnapshotStep step, ReceivingEffect.Apply apply)
+    {
+        if (!session.IsClosed) Answer(apply, node.Run(step));
     }
 
     private void Answer(ReceivingEffect.Apply apply, CommitResult result)

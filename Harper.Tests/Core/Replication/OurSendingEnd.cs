@@ -15,7 +15,8 @@ namespace Harper.Tests.Core.Replication;
 /// <summary>Runs the real state machine and the real pump of a socket that was dialled to one of ours, as their actors do.</summary>
 internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node) : ISendingEnd
 {
-    private static readonly ConnectionSettings Small = ConnectionSettings.Default with { StretchBytes = 200, CopyChunkRows = 2, CopyChunkBytes = 200 };
+    private static readonly ConnectionSettings Small =
+        ConnectionSettings.Default with { StretchBytes = 200, CopyChunkRows = 2, CopyChunkBytes = 200, SnapshotMinRows = 0 };
 
     private readonly bool _toOurs = session.Receiver.Kind == PeerKind.Ours;
     private readonly OutgoingChanges _outgoing = new(

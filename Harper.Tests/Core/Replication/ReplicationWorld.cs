@@ -136,6 +136,21 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         for (var i = 0; i < steps; i++) Step();
     }
 
+    /// <summary>From now on a first copy may be a snapshot.</summary>
+    public void UseSnapshots() => _nodes.ForEach(node => node.UseSnapshots());
+
+    /// <summary>The last node has no link at first. Sessions then move faster, so that a snapshot can complete between two faults.</summary>
+    public void RunWithLateJoin(int stepsBefore, int stepsAfter)
+    {
+        var ofJoiner = _links.Keys.Where(link => link.High == _nodes[^1].Index).ToList();
+        for (var step = 0; step < stepsBefore + stepsAfter; step++)
+        {
+            if (step <= stepsBefore) ofJoiner.ForEach(link => _links[link] = step == stepsBefore);
+            Step();
+            for (var moves = Chance.Next(2 * Sockets); moves > 0; moves--) Move();
+        }
+    }
+
     public void WriteEverywhere() => _nodes.ForEach(WriteNow);
 
     /// <summary>A node writes, and loses that while its peers take it in. It writes again before any of them hears of it.</summary>

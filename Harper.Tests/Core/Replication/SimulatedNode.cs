@@ -5,6 +5,7 @@ using Harper.Core.Identity;
 using Harper.Core.Reading;
 using Harper.Core.Routing;
 using Harper.Core.Sessions;
+using Harper.Core.Snapshots;
 using Harper.Core.Storage.Memory;
 using Harper.Core.TransactionLog;
 using Xunit;
@@ -89,7 +90,31 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     }
 
     public SessionMoment Moment() =>
-        new(Now, Engine.Positions, Engine.Catalog) { IsUnsynced = Engine.Counts.IsUnsynced, SyncedRun = Engine.Counts.SyncedRun };
+        new(Now, Engine.Positions, Engine.Catalog) { IsUnsynced = Engine.Counts.IsUnsynced, SyncedRun = Engine.Counts.SyncedRun, Snapshot = Snapshots?.Progress };
+
+    /// <summary>Null: the node copies row by row.</summary>
+    public DatabaseSnapshots? Snapshots { get; private set; }
+
+    DatabaseSnapshots? IDatabaseHandle.Snapshots => Snapshots;
+
+    public void UseSnapshots() =>
+        Snapshots = new DatabaseSnapshots(Engine, _store.Folders ??= new SimulatedFolders(_store), new EngineGuard(Engine), new ImmediateScheduler(), () => Now)
+        {
+            Log = text => _world.Note($"{Self} {text}"),
+            BetweenCommits = install => install(),
+        };
+
+    public CommitResult Run(SnapshotStep step)
+    {
+        var before = Engine.Catalog;
+        var result = Snapshots!.RunAsync(step, CancellationToken.None).Result;
+        if (step is SnapshotStep.Receive { Message: SnapshotMessage.Start { Offset: > 0 } }) _world.Reach(Branch.SnapshotResumed);
+        if (ReferenceEquals(before, Engine.Catalog)) return result;
+        _world.Reach(Branch.SnapshotInstalled);
+        if (Engine.Counts.LogBytes > 0) _world.Reach(Branch.SnapshotMergedWithLog);
+        _world.TellSenders(this, new SendingEvent.SchemaChanged(Name));
+        return result;
+    }
 
     public void Enqueue(CommitRequest request, Action<CommitResult> answer) => _commits.Enqueue((request, answer));
 
@@ -136,6 +161,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         Coordination = CopyCoordination.Empty;
         if (!_settings.Sync || PutsOffSyncs) _store.LosePower(surviving);
         Engine = Open();
+        if (Snapshots is not null) UseSnapshots();
         if (_unanswered.Count > 0 && published.Copy is null)
             Assert.All(published.Through, each => Assert.InRange(each.Value, 0, Engine.Positions.Through.GetValueOrDefault(each.Key)));
         _unanswered.Clear();

@@ -49,6 +49,7 @@ internal static class CopyProgressWriter
         if (progress.Table is { } table) writer.WriteString("table", table.Value);
         writer.WriteNumber("records", progress.Rows);
         writer.WriteNumber("bytes", progress.Bytes);
+        if (progress.SnapshotBytes is { } size) writer.WriteNumber("snapshotBytes", size);
         if (progress.TotalRows is { } total) writer.WriteNumber("totalRecords", total);
     }
 }

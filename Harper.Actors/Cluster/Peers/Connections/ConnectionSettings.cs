@@ -61,6 +61,12 @@ public sealed record ConnectionSettings
 
     public int CopyChunkBytes { get; init; } = 1024 * 1024;
 
+    /// <summary><c>replication.snapshots</c>.</summary>
+    internal bool UsesSnapshots { get; init; } = true;
+
+    /// <summary>A database with fewer rows is copied row by row.</summary>
+    internal int SnapshotMinRows { get; init; } = 50_000;
+
     public TimeSpan StatusInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A node with this many databases makes no more because a member announces them: each costs files and memory.</summary>
@@ -85,6 +91,7 @@ public sealed record ConnectionSettings
             StretchBytes = (int)section.Bytes("stretch-bytes"),
             CopyChunkRows = section.Int("copy-chunk-rows"),
             CopyChunkBytes = (int)section.Bytes("copy-chunk-bytes"),
+            SnapshotMinRows = section.Int("snapshot-min-rows"),
             StatusInterval = section.Time("status-interval"),
             AnnouncedDatabases = section.Int("announced-databases"),
         };

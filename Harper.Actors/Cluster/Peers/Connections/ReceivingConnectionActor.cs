@@ -280,7 +280,11 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     {
         var engine = _connection.Database.Engine;
         var (positions, counts) = (engine.Positions, engine.Counts);
-        return new SessionMoment(_services.Clock.NowMs, positions, engine.Catalog) { IsUnsynced = counts.IsUnsynced, SyncedRun = counts.SyncedRun };
+        return new SessionMoment(_services.Clock.NowMs, positions, engine.Catalog)
+        {
+            IsUnsynced = counts.IsUnsynced, SyncedRun = counts.SyncedRun, LogBytes = counts.LogBytes,
+            Snapshot = _services.Settings.UsesSnapshots ? _connection.Database.Snapshots?.Progress : null,
+        };
     }
 
     private ConnectionStatus Status() => ReceivingStatus.Of(_state, _connection, _services.Clock.NowMs, _lastError) with

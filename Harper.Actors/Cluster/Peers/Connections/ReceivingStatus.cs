@@ -42,9 +42,7 @@ internal static class ReceivingStatus
             LastWasRecord = state.LastWasRecord,
             LastCommitConfirmed = state.Confirmed,
             Copying = state.Phase == ReceivingPhase.Copying || state.CatchUpTo is not null,
-            CopyProgress = state.Copy is { } copy
-                ? new CopyProgress(copy.Table, copy.Rows, copy.Bytes, state.CopyMeasure?.TotalRows) { Since = state.CopyMeasure?.Since }
-                : null,
+            CopyProgress = ProgressOf(state),
             LagMs = Lag(state, now),
             AwaitsBlobs = !state.Awaiting.IsEmpty,
             IsLevel = IsLevel(state, now),
@@ -65,6 +63,16 @@ internal static class ReceivingStatus
             LastProgressAt = state.MadeProgress ? state.ProgressAt : null,
             LastError = lastError,
         };
+    }
+
+    private static CopyProgress? ProgressOf(ReceivingState state)
+    {
+        if (state.Copy is not { } copy) return null;
+        var progress = new CopyProgress(copy.Table, copy.Rows, copy.Bytes, state.CopyMeasure?.TotalRows) { Since = state.CopyMeasure?.Since };
+        if (copy.Table == Core.Snapshots.SnapshotRules.AfterAllTables) return progress with { Table = null, SnapshotBytes = copy.Bytes };
+        return state.Copying.Snapshot is { Manifest: { } manifest, Offset: var offset }
+            ? progress with { Rows = manifest.RowsIn(offset), Bytes = offset, SnapshotBytes = manifest.Bytes }
+            : progress;
     }
 
     /// <inheritdoc cref="ConnectionStatus.IsLevel"/>

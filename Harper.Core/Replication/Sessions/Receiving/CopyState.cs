@@ -61,5 +61,11 @@ internal sealed record CopyState
     /// <summary>A copy has ended on this socket, and the dialect <see cref="ReceivingDialect.CopiesOnce"/>.</summary>
     public bool IsDone { get; init; }
 
+    /// <summary>The last request allowed a snapshot in place of the rows.</summary>
+    public bool AcceptsSnapshot { get; init; }
+
+    /// <summary>What has come of that snapshot. Null unless the stage is Running, and once the source sends rows after all.</summary>
+    public Snapshots.SnapshotProgress? Snapshot { get; init; }
+
     public bool HasTurn => Stage != CopyStage.None;
 }

@@ -22,6 +22,7 @@ internal static class ReceivingCopy
         AskedAt = step.Moment.Now,
         IsResync = step.Wish.IsResync,
         Since = request.Since,
+        AcceptsSnapshot = request.Frame.Entries is [{ CopyResume.Snapshot: not null }, ..], Snapshot = null,
         Resumes = request.Resumes,
         Cursor = null,
         Given = step.Moment.Positions.Given.GetValueOrDefault(step.Context.Peer, TableFilter.All),
@@ -70,7 +71,7 @@ internal static class ReceivingCopy
         var cursor = step.Copying.Resumes is { } cut && start?.StartTime == cut.StartPosition ? Resumed(step, cut, vector) : Fresh(step, start, vector);
         var measure = CopyMeasure.From(new CopyBeginning(moment.Now, cursor.Rows, cursor.Bytes), start?.Source?.Records);
         step.CopyBegins();
-        step.Copying = step.Copying with { Stage = CopyStage.Running, Cursor = cursor, LastRow = null, Resumes = null, Measure = measure };
+        step.Copying = step.Copying with { Stage = CopyStage.Running, Cursor = cursor, LastRow = null, Resumes = null, Measure = measure, Snapshot = null };
         if (vector.TryGetValue(context.Self, out var own) && own > PeerMarks.Known(moment.Positions, context.Self))
             step.Apply(new CommitRequest.OwnWritesAhead(own, context.Peer), null);
         step.Apply(new CommitRequest.CopyChunk([], cursor), null);
@@ -114,9 +115,17 @@ internal static class ReceivingCopy
         if (complete is { } whole) cursor = cursor with { Table = whole.Table, After = whole.Key };
         cursor = cursor with { Rows = cursor.Rows + rows.Sum(row => row.Changes.Length), Bytes = cursor.Bytes + bytes };
         var measure = step.Copying.Measure?.Seeing(new CopyBeginning(step.Moment.Now, cursor.Rows, cursor.Bytes));
-        step.Copying = step.Copying with { Cursor = cursor, LastRow = last, Measure = measure };
+        step.Copying = step.Copying with { Cursor = cursor, LastRow = last, Measure = measure, Snapshot = null };
         ReceivingFigures.OnRows(step, changes.Count, bytes, dropped, setAside);
         step.Apply(new CommitRequest.CopyChunk(changes.DrainToImmutable(), cursor) { AskedAt = step.Copying.AskedAt }, null, bytes);
+    }
+
+    public static void OnSnapshot(ReceivingSteps step, Snapshots.SnapshotProgress progress, long bytes)
+    {
+        var reached = new CopyBeginning(step.Moment.Now, progress.Manifest!.RowsIn(progress.Offset), progress.Offset);
+        var measure = step.Copying.Snapshot is null ? CopyMeasure.From(reached, progress.Manifest.Rows) : step.Copying.Measure?.Seeing(reached);
+        step.Copying = step.Copying with { Snapshot = progress, Measure = measure };
+        ReceivingFigures.OnRows(step, 0, bytes, 0, 0);
     }
 
     /// <summary>Moves the cursor behind rows of a filtered table, which were handed to the writer just before.</summary>
@@ -140,7 +149,7 @@ internal static class ReceivingCopy
     public static CopyCursor End(ReceivingSteps step)
     {
         var cursor = step.Copying.Cursor!;
-        step.Copying = step.Copying with { Stage = CopyStage.Ending };
+        step.Copying = step.Copying with { Stage = CopyStage.Ending, Snapshot = null };
         if (step.State.Passing.Dropped is not { IsNone: false } dropped) return cursor;
 
         // Tables that were dropped at the source meanwhile did not come in full.

@@ -38,6 +38,12 @@ internal static class ReceivingData
                 continue;
             }
 
+            if (transaction.Snapshot is { } part)
+            {
+                ReceivingSnapshots.On(step, part, transactionBytes);
+                continue;
+            }
+
             if (transaction.IsFiltered)
             {
                 if (rows.Count > 0) ReceivingCopy.OnRows(step, rows, rowBytes);
@@ -138,6 +144,7 @@ internal static class ReceivingData
         if (endsCopy) OnCopyStored(step);
         else if (isFurther || isStillOwed) ReceivingConfirmations.TellWhenDue(step);
         CopyCatchUp.Follow(step);
+        ReceivingSnapshots.OnApplied(step);
     }
 
     private static void OnCopyStored(ReceivingSteps step)

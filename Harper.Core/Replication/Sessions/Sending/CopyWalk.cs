@@ -46,6 +46,7 @@ public static partial class CopyWalk
     internal static CopyChunkRead Next(
         IReadView view, CopyPlace place, TableFilter filter, ICopiedRows form, int maxRows, long maxBytes, double since, Routing.CopiedPages? pages = null)
     {
+        if (place.IsAfterSnapshot) return new CopyChunkRead([], null, 0, 0);
         var schema = view.Catalog.Schema;
         var chunk = ReferenceEquals(schema, place.Sent) || filter.IsNone || view.Catalog.Hidden.Count == 0
             ? NextRows(view, place, filter, form, maxRows, maxBytes, since, pages) : Declarations(view, place, form);

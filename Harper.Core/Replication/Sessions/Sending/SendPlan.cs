@@ -89,6 +89,9 @@ public sealed record CopyPlan(
     /// <summary>The number of the request that the copy answers (<see cref="Wire.Control.CopyResume.Number"/>); null when the copy is sent unasked.</summary>
     public int? Answers { get; init; }
 
+    /// <summary>Not null: a snapshot may be sent in place of the rows.</summary>
+    internal Snapshots.SnapshotRequest? Snapshot { get; init; }
+
     /// <summary>Rows whose last change is not newer than this are left out (R-SYN-05).</summary>
     public double Since { get; init; }
 
@@ -106,6 +109,9 @@ public sealed record CopyPlan(
 public sealed record CopyPlace(TableName? Table, Keys.RecordKey? After)
 {
     public static readonly CopyPlace Beginning = new(null, null);
+
+    /// <summary>The peer has installed a snapshot, and so has all rows.</summary>
+    internal bool IsAfterSnapshot => Table == Snapshots.SnapshotRules.AfterAllTables;
 
     /// <summary>The declarations that the peer has been sent.</summary>
     internal Schema.DatabaseSchema Sent { get; init; } = Schema.DatabaseSchema.None;

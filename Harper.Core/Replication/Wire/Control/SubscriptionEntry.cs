@@ -41,4 +41,7 @@ public sealed record CopyResume(double StartTime, TableName? Table, RecordKey? A
     /// Ours: the number of this request for a copy on the connection, from 1. The beginning of the copy repeats it (<see cref="CopySource.Answers"/>).
     /// </summary>
     public int? Number { get; init; }
+
+    /// <summary>Ours; null: the copy must consist of rows.</summary>
+    internal Snapshots.SnapshotRequest? Snapshot { get; init; }
 }

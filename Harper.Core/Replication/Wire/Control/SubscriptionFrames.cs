@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
+using Harper.Core.Snapshots;
 using static Harper.Core.Wire.Control.ControlFrame;
 using static Harper.Core.Wire.Control.ControlFrameReader;
 
@@ -156,6 +157,7 @@ internal static class SubscriptionFrames
         var only = ImmutableArray<NodeName>.Empty;
         TableName? table = null;
         RecordKey? after = null;
+        SnapshotRequest? snapshot = null;
         for (var count = reader.MapHeader("the place in a copy"); count > 0; count--)
         {
             var member = reader.MapKey();
@@ -167,6 +169,7 @@ internal static class SubscriptionFrames
                 case "afterKey": after = WireKey.Read(ref reader); break;
                 case "copyOrder": order = (int)reader.Integer(member, 0, int.MaxValue); break;
                 case "since": since = reader.Time(member); break;
+                case "snapshot": snapshot = Snapshot(ref reader); break;
                 case "number": number = (int)reader.Integer(member, 0, int.MaxValue); break;
                 case "onlyByDefault": onlyByDefault = reader.Boolean(member); break;
                 case "onlyTables": only = Names(ref reader, member); break;
@@ -174,7 +177,15 @@ internal static class SubscriptionFrames
             }
         }
         var tables = onlyByDefault is { } byDefault ? new TableFilter(byDefault, [.. only.Select(name => new TableName(name.Value))]) : null;
-        return new CopyResume(startTime, table, after, order) { Since = since, Only = tables, Number = number };
+        return new CopyResume(startTime, table, after, order) { Since = since, Only = tables, Number = number, Snapshot = snapshot };
+    }
+
+    private static SnapshotRequest Snapshot(ref ControlReader reader)
+    {
+        const string what = "the format, ID and offset of a snapshot";
+        if (reader.ArrayHeader(what) != 3) throw reader.Wrong(what);
+        var format = (int)reader.Integer(what, 0, int.MaxValue);
+        return Guid.TryParse(reader.Text(what), out var id) ? new SnapshotRequest(format, id, reader.Integer(what, 0)) : throw reader.Wrong(what);
     }
 
     private static CopySource Source(ref ControlReader reader)
@@ -226,7 +237,8 @@ internal static class SubscriptionFrames
     private static void Write(ControlWriter to, CopyResume resume)
     {
         to.Text("copyResume");
-        to.Map(2 + (resume.Table is null ? 0 : 1) + (resume.After is null ? 0 : 1) + (resume.Since is null ? 0 : 1) + (resume.Number is null ? 0 : 1) + (resume.Only is null ? 0 : 2));
+        to.Map(2 + (resume.Table is null ? 0 : 1) + (resume.After is null ? 0 : 1) + (resume.Since is null ? 0 : 1) + (resume.Number is null ? 0 : 1)
+            + (resume.Only is null ? 0 : 2) + (resume.Snapshot is null ? 0 : 1));
         to.Member("copyStartTime", resume.StartTime);
         if (resume.Table is { } table) to.Member("currentTable", table.Value);
         if (resume.After is { } after)
@@ -237,6 +249,15 @@ internal static class SubscriptionFrames
         to.Member("copyOrder", resume.OrderVersion);
         if (resume.Since is { } since) to.Member("since", since);
         if (resume.Number is { } number) to.Member("number", number);
+        if (resume.Snapshot is { } snapshot)
+        {
+            to.Text("snapshot");
+            to.Array(3);
+            to.Number(snapshot.Format);
+            to.Text(snapshot.Id.ToString());
+            to.Number(snapshot.Offset);
+        }
+
         if (resume.Only is not { } only) return;
         to.Member("onlyByDefault", only.ByDefault);
         to.Text("onlyTables");

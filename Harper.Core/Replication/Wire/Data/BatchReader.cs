@@ -44,7 +44,7 @@ public ref struct BatchReader
     {
         var reader = new EntryReader(section);
         var kind = (SectionKind)reader.Byte("the kind of a section");
-        if (kind is SectionKind.CopiedRows or SectionKind.Held or SectionKind.Blob or SectionKind.FilteredRows)
+        if (kind is SectionKind.CopiedRows or SectionKind.Held or SectionKind.Blob or SectionKind.FilteredRows or SectionKind.Snapshot)
             return new BatchSection { Kind = kind, Entries = reader.Rest() };
         if (kind != SectionKind.Transaction) throw FrameError.Malformed($"a section of unknown kind {(byte)kind}");
         var origin = reader.Id("the origin id");

@@ -30,4 +30,7 @@ public enum SectionKind : byte
 
     /// <summary>Rows of tables with a filter on rows, which enter, leave or are copied.</summary>
     FilteredRows = 4,
+
+    /// <summary>A part of a snapshot, which stands for the rows of a copy.</summary>
+    Snapshot = 5,
 }

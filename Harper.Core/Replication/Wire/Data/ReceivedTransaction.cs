@@ -95,6 +95,9 @@ public sealed record ReceivedTransaction(
     /// <summary>Ours: a piece of a blob's content, which names the transaction that refers to the blob. The other members are empty then.</summary>
     public BlobPiece? Blob { get; init; }
 
+    /// <summary>Ours: a part of a snapshot. The other members are empty then.</summary>
+    internal Snapshots.SnapshotMessage? Snapshot { get; init; }
+
     /// <summary>Ours: the changes are rows of filtered tables, each with its own stamp.</summary>
     internal bool IsFiltered { get; init; }
 

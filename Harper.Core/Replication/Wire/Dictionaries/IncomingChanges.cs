@@ -119,6 +119,13 @@ public sealed class IncomingChanges(FrameLimits limits, ShapeCache? shapes = nul
                 continue;
             }
 
+            if (section.Kind == SectionKind.Snapshot)
+            {
+                var part = Snapshots.SnapshotMessage.Read(section.Entries.Span) ?? throw FrameError.Malformed("a part of a snapshot cannot be read");
+                _read.Add(new ReceivedTransaction(default, null, null, null, false, []) { Snapshot = part });
+                continue;
+            }
+
             if (section.Kind == SectionKind.FilteredRows)
             {
                 var range = RangeOf(section.Entries, out var filtered);

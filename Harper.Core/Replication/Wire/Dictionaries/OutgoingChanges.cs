@@ -256,6 +256,12 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         _batch.Section(SectionKind.Blob, _held.Written, messages);
     }
 
+    internal void AppendSnapshot(Snapshots.SnapshotMessage part, ICollection<byte[]> messages)
+    {
+        _batch.Section(SectionKind.Snapshot, part.Write(_held.Clear()).Written, messages);
+        _batch.Flush(messages);
+    }
+
     /// <summary>Ends the message being filled.</summary>
     public void Flush(ICollection<byte[]> messages)
     {

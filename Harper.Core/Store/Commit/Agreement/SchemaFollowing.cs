@@ -26,7 +26,9 @@ internal static class SchemaFollowing
             state.Schema = state.Schema.With(SchemaRow.Read(new RecordKey(rows.Key[prefix.Length..].ToArray()), row.Value), row.Base.Version);
         }
 
-        foreach (var each in state.Tables.Values) each.DecidedTo = Agreement.AgreedOrigin.LatestIn(state.Positions.Through);
+        // During a copy, rows are ahead of the vector.
+        var latest = Math.Max(Agreement.AgreedOrigin.LatestIn(state.Positions.Through), Agreement.AgreedOrigin.LatestIn(state.Positions.Seen));
+        foreach (var each in state.Tables.Values) each.DecidedTo = latest;
     }
 
     /// <summary>Merges the declarations that lead a transaction, because its other changes are written to the tables as these leave them.</summary>

@@ -17,7 +17,7 @@ namespace Harper.Core.Commit;
 internal sealed class KeptProperties(CommitGroup group)
 {
     /// <summary>No table has this id.</summary>
-    private const int Owner = int.MaxValue - 1;
+    public const int Owner = int.MaxValue - 1;
 
     private readonly List<(PendingRow Row, double Version, ReadOnlyMemory<byte> Properties)> _added = [];
 

@@ -101,6 +101,7 @@ internal static class GroupResolution
         CommitRequest.PutRows rows => RebuildResolution.Resolve(group, rows),
         CommitRequest.PutTable table => RebuildResolution.Resolve(group, table),
         CommitRequest.BeginLife life => RebuildResolution.Resolve(group, life),
+        Snapshots.SnapshotInstall.Edit edit => edit.Resolve(group),
         _ => throw new NotSupportedException($"no such commit request: {request.GetType().Name}"),
     };
 

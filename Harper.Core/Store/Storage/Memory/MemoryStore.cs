@@ -22,6 +22,11 @@ public sealed class MemoryStore : IOrderedStore
 
     public void Mend() => _broken = false;
 
+    /// <inheritdoc cref="IOrderedStore.Folders"/>
+    internal IStoreFolders? Folders { get; set; }
+
+    IStoreFolders? IOrderedStore.Folders => Folders;
+
     /// <summary>Simulates a power loss. All synced batches remain, and of the later ones the oldest <paramref name="surviving"/>.</summary>
     public void LosePower(int surviving = 0)
     {

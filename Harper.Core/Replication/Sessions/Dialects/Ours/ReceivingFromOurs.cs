@@ -56,8 +56,10 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         var since = mayTakeLess ? resumed?.Since ?? OurRequests.CopySince(context, positions) : null;
         var stated = LocalTables.Stated(step.Moment.Catalog, context.Filter);
         var request = OurRequests.Of(context.Self, context.Peer, positions, stated, Unwanted(step), resumed, copy, since, only, step.Copying.Number + 1);
-        return new PlannedRequest(request, resumed, since);
+        return new PlannedRequest(ReceivingSnapshots.AddTo(request, step), resumed, since);
     }
+
+    public override bool DefersCopy(ReceivingSteps step) => ReceivingSnapshots.AwaitsOtherSource(step);
 
     /// <summary>The peer may be another hub of this node's edges, and have taken a change that was refused here (rule 51).</summary>
     public override ImmutableHashSet<NodeName> Unwanted(ReceivingSteps step) =>

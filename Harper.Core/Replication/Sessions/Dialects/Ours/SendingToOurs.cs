@@ -91,11 +91,18 @@ internal sealed class SendingToOurs : SendingDialect
                 onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime), RowsAfter = resume.StartTime };
                 var place = new CopyPlace(resume.Table, resume.After);
                 return new SendAnswer.Copy(
-                    new CopyPlan(place, positions.CopyVector, resume.StartTime, onwards, onwards.After) { Since = since }, "it goes on where it was cut");
+                    new CopyPlan(place, positions.CopyVector, resume.StartTime, onwards, onwards.After) { Since = since },
+                    place.IsAfterSnapshot ? "the peer has installed a snapshot, and needs only the log" : "it goes on where it was cut");
             }
         }
 
-        if (resume is not null) return FullCopy(plan, positions, "the peer asked for it", self, since);
+        if (resume is not null)
+        {
+            var asked = FullCopy(plan, positions, "the peer asked for it", self, since);
+            var takesAllRows = context is { Rows: null, Database.IsSystem: false } && since == 0;
+            return takesAllRows ? asked with { Plan = asked.Plan with { Snapshot = resume.Snapshot } } : asked;
+        }
+
         if (BelowFloor(plan, positions, out var origin))
         {
             var whole = FullCopy(plan, positions, $"the log of {origin} does not reach back to {starts.GetValueOrDefault(origin):R}", self, since: 0);
