@@ -15,11 +15,13 @@ public sealed partial class SnapshotJoinSpecs
     private readonly HashSet<int> _written = [], _deleted = [];
     private int _next = Rows;
 
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task A_join_under_writes_should_resume_after_kills_on_both_sides_and_leave_no_difference()
     {
         var prefix = Loopback.TakePrefix();
-        await using HostProcess a = Node(prefix, 2), b = Node(prefix, 3), joiner = Node(prefix, 4, rateLimit: 20_000);
+        await using HostProcess a = Node(prefix, 2), b = Node(prefix, 3), joiner = Node(prefix, 4, rateLimit: 10_000);
         await a.StartAgainAsync();
         await a.CallAsync(new { operation = "create_table", database = "data", table = "dog", primary_key = "id" });
         foreach (var ids in Enumerable.Range(0, Rows).Chunk(4000)) await a.CallAsync(Upsert("dog", ids));
@@ -28,17 +30,24 @@ public sealed partial class SnapshotJoinSpecs
         await a.CallAsync(new { operation = "create_table", database = "data", table = "seat", primary_key = "id", consistency = "cluster" });
         await UntilAcceptedAsync(a, Upsert("seat", 1, 2));
 
+        var application = Directory.CreateDirectory(Path.Combine(joiner.Root, "components", "dogs")).FullName;
+        File.WriteAllText(Path.Combine(application, "schema.graphql"), "type dog @table @export { id: Int @primaryKey age: Int @indexed }");
         await joiner.StartAgainAsync();
-        var (name, bytes) = await WriteUntilReceivedAsync(joiner, 150_000, a, b);
+        var authorization = new { username = "admin", password = "Abc1234!" };
+        await joiner.CallAsync(new { operation = "add_node", url = $"ws://{a.Address}:9933", authorization });
+        var (name, bytes) = await WriteUntilReceivedAsync(joiner, 100_000, a, b);
         var (source, other) = name == a.Address ? (a, b) : (b, a);
         foreach (var victim in (HostProcess[])[joiner, source])
         {
             await victim.KillAsync();
             await victim.StartAgainAsync();
-            (_, bytes) = await WriteUntilReceivedAsync(joiner, bytes + 150_000, a, b);
+            (_, bytes) = await WriteUntilReceivedAsync(joiner, bytes + 100_000, a, b);
         }
 
         await UntilAcceptedAsync(a, Upsert("seat", 3));
+        using var subscriber = new HttpClient { DefaultRequestHeaders = { Authorization = TestNode.Basic("admin", "Abc1234!") } };
+        subscriber.DefaultRequestHeaders.Accept.ParseAdd("text/event-stream");
+        using var events = new StreamReader(await subscriber.GetStreamAsync($"http://{joiner.Address}:9926/dog/{Rows - 1}", Cancellation));
         await joiner.CallAsync(new { operation = "set_link", hostname = source.Address, rate_limit = 0 });
         await Wait.UntilAsync(async () =>
         {
@@ -56,6 +65,11 @@ public sealed partial class SnapshotJoinSpecs
         Assert.Empty(Starts(other));
         Assert.DoesNotContain("row by row", a.Output + b.Output + joiner.Output, StringComparison.Ordinal);
         await Wait.UntilAsync(() => !HasSnapshots(source) && !HasSnapshots(joiner), "both nodes delete the snapshot");
+        while (await events.ReadLineAsync(Cancellation).AsTask().WaitAsync(Wait.Deadline, Cancellation) is var line
+            && line?.Contains($"\"age\":{Rows - 1}", StringComparison.Ordinal) != true)
+        {
+            Assert.True(line is not null, "the subscription ended without the copied row");
+        }
 
         List<long> Starts(TestNode node) =>
             [.. Start().Matches(node.Output).Where(line => line.Groups[1].Value == joiner.Address).Select(line => long.Parse(line.Groups[2].Value, null))];
@@ -63,7 +77,7 @@ public sealed partial class SnapshotJoinSpecs
 
     private static HostProcess Node(string prefix, int number, int rateLimit = 0)
     {
-        var routes = Enumerable.Range(2, 3).Where(other => other != number).Select(other => new { url = $"ws://{prefix}.{other}:9933", rateLimit });
+        var routes = Enumerable.Range(2, 2).Where(other => other != number).Select(other => new { url = $"ws://{prefix}.{other}:9933", rateLimit });
         return new HostProcess($"{prefix}.{number}", ("REPLICATION_ROUTES", JsonSerializer.Serialize(routes)), ("LOGGING_LEVEL", "info"));
     }
 

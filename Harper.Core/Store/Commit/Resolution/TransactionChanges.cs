@@ -117,7 +117,9 @@ internal sealed class TransactionChanges
             if (changed && before is not null && row!.Current is { IsEvicted: true })
                 Conflicts.ConflictWatch.OnEvicted(_group, row, change, stamp, Received!.User);
             anyChanged |= changed;
-            logged.Add(changed || row is null || Shows(row.Current, stamp) ? new LoggedChange(change, false, HeldOf(_group, change))
+
+            // A reader of this log needs an outdated declaration for the rows that follow it (rule 54).
+            logged.Add(changed || row is null || row.Table.IsSchema || Shows(row.Current, stamp) ? new LoggedChange(change, false, HeldOf(_group, change))
                 : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));
             if (_group.Watched(change.Table) is { IsDefault: false } watched) logged[i] = logged[i] with { Note = NoteOf(watched, i, was, stamp) };
             row?.Table.Rules.Log(_group, row, was, stamp, changed, logged);
