@@ -35,13 +35,13 @@ public sealed partial class SnapshotJoinSpecs
         await joiner.StartAgainAsync();
         var authorization = new { username = "admin", password = "Abc1234!" };
         await joiner.CallAsync(new { operation = "add_node", url = $"ws://{a.Address}:9933", authorization });
-        var (name, bytes) = await WriteUntilReceivedAsync(joiner, 100_000, a, b);
+        var (name, bytes) = await WriteUntilReceivedAsync(joiner, 50_000, a, b);
         var (source, other) = name == a.Address ? (a, b) : (b, a);
         foreach (var victim in (HostProcess[])[joiner, source])
         {
             await victim.KillAsync();
             await victim.StartAgainAsync();
-            (_, bytes) = await WriteUntilReceivedAsync(joiner, bytes + 100_000, a, b);
+            (_, bytes) = await WriteUntilReceivedAsync(joiner, bytes + 50_000, a, b);
         }
 
         await UntilAcceptedAsync(a, Upsert("seat", 3));
@@ -77,14 +77,15 @@ public sealed partial class SnapshotJoinSpecs
 
     private static HostProcess Node(string prefix, int number, int rateLimit = 0)
     {
-        var routes = Enumerable.Range(2, 2).Where(other => other != number).Select(other => new { url = $"ws://{prefix}.{other}:9933", rateLimit });
+        var routes = Enumerable.Range(2, 2).Where(other => other != number)
+            .Select(other => new { url = $"ws://{prefix}.{other}:9933", rateLimit, compression = "never" });
         return new HostProcess($"{prefix}.{number}", ("REPLICATION_ROUTES", JsonSerializer.Serialize(routes)), ("LOGGING_LEVEL", "info"));
     }
 
     private static bool HasSnapshots(TestNode node) => Directory.GetDirectories(Path.Combine(node.Root, "database", "data", "snapshots")).Length > 0;
 
     private static object Upsert(string table, params int[] ids) =>
-        new { operation = "upsert", database = "data", table, records = ids.Select(id => new { id, age = id < Rows ? id : -1 }) };
+        new { operation = "upsert", database = "data", table, records = ids.Select(id => new { id, age = id < Rows ? id : -1, chip = Guid.NewGuid() }) };
 
     private static Task UntilAcceptedAsync(TestNode node, object write) =>
         Wait.UntilAsync(async () => (await node.RunAsync(write)).Status == 200, "a quorum takes the write", Patience);

@@ -153,6 +153,25 @@ public sealed class SnapshotSpecs : IDisposable
     }
 
     [Fact]
+    public void Complete_indexes_and_statistics_should_not_be_built_again()
+    {
+        var composite = new CommitRequest.Schema([new SchemaEdit.WantIndex(Dogs, DeclaredIndex.Of(["age", "id"]), IsWanted: true)]);
+        Source.Commit(composite);
+        Source.Write([.. Enumerable.Range(0, 11_000).Select(n => Insert($"k{n}", ("age", n)))]);
+        _pair.BeginCopy();
+        Receiver.Commit(composite);
+        Receiver.Write(Insert("mine", ("toy", "ball")));
+        _pair.Transfer();
+        _pair.Install();
+        _pair.Restart();
+
+        Assert.False(Receiver.Engine.Catalog.HasIndexBuilds);
+        Assert.Single(Receiver.Table.Indexes);
+        Assert.Equal(["id=mine toy=ball"], Rows(Dogs, "toy"));
+        Assert.NotNull(Receiver.Engine.State.Tables[Dogs].Surveys.Known(Receiver.Table.Find("age")!, commits: 0));
+    }
+
+    [Fact]
     public void A_table_that_the_receiver_has_dropped_meanwhile_should_stay_dropped()
     {
         _pair.BeginCopy();

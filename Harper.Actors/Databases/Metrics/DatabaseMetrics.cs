@@ -45,7 +45,7 @@ public static class DatabaseMetrics
         reading.Add(DiskFree, room?.Free, name);
         reading.Add(DiskSize, room?.Total, name);
         reading.Add(Copying, positions.Copy is not null || positions.Rest is not null, name);
-        reading.Add(CopiedRows, positions.Copy?.Rows, name);
+        reading.Add(CopiedRows, database.Snapshots?.Progress?.Rows ?? positions.Copy?.Rows, name);
         database.Meter?.Keep(database.Engine.Catalog);
         database.Meter?.AddTo(reading);
     }

@@ -32,8 +32,8 @@ internal static class RebuildResolution
         else RemoteResolution.AdvanceThrough(group, entry.Stamp, null);
         return new CommitResult.Applied(true);
 
-        bool IsDue(TransactionLog.LoggedChange logged) =>
-            logged.IsApplied && !(request.AppliedUpToTable > 0 && group.State.FindRows(logged.Change.Table)?.Id <= request.AppliedUpToTable);
+        bool IsDue(TransactionLog.LoggedChange logged) => logged.IsApplied
+            && !(request.AppliedUpToTable > 0 && group.State.FindRows(logged.Change.Table, entry.Stamp.Version)?.Id <= request.AppliedUpToTable);
     }
 
     public static CommitResult Resolve(CommitGroup group, CommitRequest.PutRows request)

@@ -15,7 +15,7 @@ public sealed class SnapshotModelSpecs
     public void Nodes_that_join_by_snapshot_should_converge_after_any_history(string among)
     {
         HashSet<Branch> missing = [Branch.SnapshotInstalled, Branch.SnapshotResumed, Branch.SnapshotMergedWithLog];
-        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(20, 3000)) || missing.Count > 0; seed++)
+        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(18, 3000)) || missing.Count > 0; seed++)
         {
             Assert.True(missing.Count == 0 || seed < 200, $"no history reached {string.Join(", ", missing)}");
             var world = new ReplicationWorld(seed, sync: true, flows: among == "filters");

@@ -228,7 +228,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
             writer.WriteString("database", name.Value);
             writer.WriteString("from", (positions.Copy?.Source ?? positions.Rest!.Source).Value);
             writer.WriteString("state", positions.Copy is null ? "catching up" : "copying rows");
-            if (positions.Copy is { } copy) writer.WriteNumber("records", copy.Rows);
+            if (positions.Copy is { } copy) writer.WriteNumber("records", databases.Find(name)?.Snapshots?.Progress?.Rows ?? copy.Rows);
             writer.WriteEndObject();
         }
         writer.WriteEndArray();

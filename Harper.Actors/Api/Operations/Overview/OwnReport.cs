@@ -104,6 +104,7 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
         if (sockets is not { Connected: true }) return copy with { State = "interrupted" };
         return sockets.Receiving?.CopyProgress is not { } progress ? copy : copy with
         {
+            Records = progress.SnapshotBytes is null ? copy.Records : progress.Rows,
             TotalRecords = progress.TotalRows, Table = progress.Table?.Value, RecordsPerSecond = progress.RateAt(now)?.Rows, SecondsLeft = progress.SecondsLeftAt(now),
         };
     }

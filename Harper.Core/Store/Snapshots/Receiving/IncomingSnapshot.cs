@@ -25,6 +25,9 @@ internal sealed record SnapshotProgress(SnapshotManifest? Manifest = null, long 
 
     public bool IsComplete => Offset == Manifest?.Bytes;
 
+    /// <inheritdoc cref="SnapshotManifest.RowsIn"/>
+    public long? Rows => Manifest?.RowsIn(Offset);
+
     public bool AwaitsOtherThan(NodeName peer, double now) => Manifest is not null && Manifest.Source != peer && Math.Abs(now - ActiveAt) < SourceGraceMs;
 }
 
