@@ -64,9 +64,35 @@ public sealed class CatalogLookupSpecs(Kennel kennel) : IClassFixture<Kennel>
         while (names.TryAdd(PgCatalog.OidOf($"data/c{number}"), $"c{number}")) number++;
         string[] twins = [names[PgCatalog.OidOf($"data/c{number}")], $"c{number}"];
         using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
-        foreach (var name in twins) await probe.AskAsync($"CREATE TABLE {name} (of_{name} int)");
+        foreach (var name in twins) await probe.AskAsync($"CREATE TABLE {name} (of_{name} int); SELECT '{name}'::regclass");
         foreach (var name in twins.Concat(twins))
             Assert.Equal($"of_{name}", await probe.RowsAsync($"SELECT attname FROM pg_attribute WHERE attrelid = '{name}'::regclass"));
+
+        Array.Sort(twins, StringComparer.Ordinal);
+        await probe.AskAsync($"DROP TABLE {twins[0]}");
+        Assert.Equal($"{PgCatalog.OidOf($"data/{twins[1]}")}", await probe.RowsAsync($"SELECT '{twins[1]}'::regclass::oid"));
+    }
+
+    [Fact]
+    public async Task Lookups_by_name_should_follow_every_change_of_the_schema()
+    {
+        string[] steps =
+        [
+            "CREATE TABLE p (id serial PRIMARY KEY)", "CREATE TABLE q (p int REFERENCES p)", "CREATE INDEX r ON q (p)", "BEGIN; DROP TABLE q",
+            "CREATE VIEW r AS TABLE p", "ROLLBACK", "ALTER TABLE p RENAME TO s", "ALTER INDEX r RENAME TO p", "DROP TABLE s CASCADE",
+        ];
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        foreach (var step in steps)
+        {
+            Assert.DoesNotContain("error", await probe.AskAsync(step), StringComparison.Ordinal);
+            foreach (var name in (string[])["p", "q", "r", "s", "p_pkey", "p_id_seq"])
+            {
+                const string HasKeys = "EXISTS (SELECT FROM pg_constraint WHERE contype = 'f' AND c.oid IN (conrelid, confrelid))";
+                Assert.Equal(
+                    await probe.RowsAsync($"SELECT oid, relname, {HasKeys} FROM pg_class c WHERE relname LIKE '{name}'"),
+                    await probe.RowsAsync($"SELECT to_regclass('{name}')::oid, oid::regclass, relhastriggers FROM pg_class WHERE relname = '{name}'"));
+            }
+        }
     }
 
     private static async Task CreateAsync(PgProbe probe, int first, int count)

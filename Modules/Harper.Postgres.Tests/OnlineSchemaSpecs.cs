@@ -134,6 +134,16 @@ public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
+    public async Task A_large_write_should_follow_a_rename_of_its_transaction()
+    {
+        using var probe = await FilledAsync("bulk", 12_000);
+        await SucceedAsync(probe, "BEGIN; ALTER TABLE bulk RENAME TO bulky; UPDATE bulky SET n = 1; COMMIT");
+        await SucceedAsync(probe, "ALTER TABLE bulky RENAME TO bulkier");
+        await Wait.UntilAsync(() => voters.Nodes.All(node => Definition(node, "bulkier") is { RenamedAt: > 0 }), "all nodes have the rename");
+        await AssertEverywhereAsync("bulkier", "SELECT count(*), sum(n) FROM bulkier", "12000|12000");
+    }
+
+    [Fact]
     public async Task A_rewrite_should_keep_the_foreign_keys_on_both_sides_of_its_table()
     {
         using var probe = await FilledAsync("team", 20);

@@ -9,11 +9,13 @@ export interface Consensus {
   term: number;
   majority: boolean;
   committed: number;
-  voters: { name: string; reachable: boolean }[];
+  voters: { name: string; reachable: boolean; leader_round_trip_ms?: number | null }[];
+  preferred_leaders?: string[];
   problem?: string;
 }
 
-export function Voters({ consensus: { leader, term, majority, committed, voters, problem }, self }: { consensus: Consensus; self: string }) {
+export function Voters({ consensus, self }: { consensus: Consensus; self: string }) {
+  const { leader, term, majority, committed, voters, problem, preferred_leaders: preferred } = consensus;
   const reached = voters.filter(({ reachable }) => reachable).length;
   const verdict = !majority ? <Status tone="error">No majority: agreed tables take no writes here</Status>
     : leader ? <Status tone={reached < voters.length ? 'warning' : 'good'}>{reached} of {voters.length} can vote</Status>
@@ -23,9 +25,11 @@ export function Voters({ consensus: { leader, term, majority, committed, voters,
       actions={verdict}>
       {problem && <Notice tone={majority ? 'warning' : 'error'}>{capital(problem)}</Notice>}
       <ul class="voters" aria-label="Voters">
-        {voters.map(({ name, reachable }) => (
+        {voters.map(({ name, reachable, leader_round_trip_ms: roundTrip }) => (
           <li key={name} data-leads={name === leader}>
             <Vote /><strong class="cut">{name}</strong>
+            {typeof roundTrip === 'number' && name !== leader && <small>{roundTrip.toFixed(1)} ms to the leader</small>}
+            {preferred?.includes(name) && <Badge tone="good">Preferred</Badge>}
             {!reachable ? <Badge tone="error">Not reached</Badge> : name === leader ? <Badge tone="busy">Leader</Badge> : <Badge>Voter</Badge>}
           </li>
         ))}

@@ -107,12 +107,12 @@ internal sealed class CatalogPushdown(PgScope outer)
             Literal { Value: double oid and >= 0 } when isOid => OwnersOf((long)oid),
             Literal { Value: string text } when isOid && uint.TryParse(text, CultureInfo.InvariantCulture, out var oid) => OwnersOf(oid),
             Literal { Value: string name } when !isOid && value.Type != PgType.Bpchar && Encoding.UTF8.GetByteCount(name) < MaxNameBytes =>
-                [.. _catalog.Index.ByName[name].Distinct()],
+                [.. _catalog.Index.OwnersOf(name)],
             _ => null,
         };
     }
 
-    private CatalogOwner[] OwnersOf(long oid) => _catalog.Index.ByOid.TryGetValue(oid, out var owner) ? [owner] : [];
+    private CatalogOwner[] OwnersOf(long oid) => _catalog.Index.OwnerOf(oid) is { } owner ? [owner] : [];
 
     private Typed? TryLower(PgTerm term)
     {

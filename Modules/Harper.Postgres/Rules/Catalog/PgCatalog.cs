@@ -17,8 +17,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private const int FirstOid = 16_384;
 
-    /// <summary>Picking these out of a schema reads all its declarations, so it is done once.</summary>
-    private static readonly ConditionalWeakTable<DatabaseSchema, Declaration[]> SchemasAndEnums = [];
+    private static readonly ConditionalWeakTable<DatabaseCatalog, TableDefinition[]> MixedCase = [];
 
     private readonly ConcurrentDictionary<TableDefinition, PgTable> _tables = new(concurrencyLevel: 1, capacity: 1, ReferenceEqualityComparer.Instance);
     private readonly ConcurrentDictionary<(string Schema, string Name), PgRelation?> _others = new(concurrencyLevel: 1, capacity: 1);
@@ -43,7 +42,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
             .Select(catalog => catalog.Database.Value).Union([settings.Database]).Order(StringComparer.Ordinal);
 
     public IEnumerable<string> Schemas =>
-        Databases.Concat(Declared<DatabaseDeclaration>(SchemaOf(settings.Database)).Select(inner => new PgHome(settings.Database, inner.Name).Schema))
+        Databases.Concat(SchemaOf(settings.Database).Inner.Select(inner => new PgHome(settings.Database, inner.Name).Schema))
             .Union([Own, Standard]);
 
     public IEnumerable<PgHome> Path => settings.Path
@@ -93,9 +92,12 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private List<DatabaseCatalog> Seen => field ??= [.. host.Node.Databases.Where(catalog => Sight.Sees(catalog.Database) && !catalog.IsDropped)];
 
     private List<PgEnum> Enums =>
-        field ??= [.. Seen.SelectMany(catalog => Declared<EnumDeclaration>(catalog.Schema).Select(declared => EnumOf(catalog.Database.Value, declared)))];
+        field ??= [.. Seen.SelectMany(catalog => catalog.Schema.Enums.Select(declared => EnumOf(catalog.Database.Value, declared)))];
 
     private ConcurrentDictionary<CatalogOwner, List<PgObject>> Owned => field ??= new(concurrencyLevel: 1, capacity: 1);
+
+    private List<string> NumberedDatabases =>
+        field ??= [.. Seen.Where(catalog => !IsOfNode(catalog)).Select(catalog => catalog.Database.Value).Union(Databases).Order(StringComparer.Ordinal)];
 
     private Dictionary<long, PgObject> ByOid => field ??= Numbered();
 
@@ -104,7 +106,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     public static long OidOf(string name) => name == Own ? OwnOid : FirstOid + ((uint)StableHash.Of(name) % (int.MaxValue - (2 * FirstOid)));
 
-    public PgObject? ObjectOf(long oid) => Index.ByOid.TryGetValue(oid, out var owner) ? ObjectsOf(owner).Find(part => part.Oid == oid) : null;
+    public PgObject? ObjectOf(long oid) => Index.OwnerOf(oid) is { } owner ? ObjectsOf(owner).Find(part => part.Oid == oid) : null;
 
     /// <summary>A copy that lists only the objects of these owners. It still finds all others.</summary>
     public PgCatalog Listing(CatalogOwner[] owners)
@@ -164,9 +166,11 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     /// <summary>Also finds an index.</summary>
     public PgRelation? FindRelation(PgName[] path) => Find(path) ?? (
         from home in SchemasOf(path)
-        from table in DefinitionsOf(home.Database)
-        from index in TableOf(home.Database, table).Indexes
-        where index.StoredName == home.Stored(path[^1]).Value
+        let stored = home.Stored(path[^1]).Value
+        from owner in Index.OwnersOf(stored[HomeOf(home.Database, stored).Prefix.Length..])
+        where owner.Database == home.Database
+        from index in FindExactly(owner.Database, owner.StoredName)?.Indexes ?? []
+        where index.StoredName == stored
         select index).FirstOrDefault();
 
     public PgType? FindEnum(PgName[] path) => SchemasOf(path)
@@ -244,9 +248,6 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         };
     }
 
-    private static IEnumerable<T> Declared<T>(DatabaseSchema schema) =>
-        SchemasAndEnums.GetValue(schema, static all => [.. all.Inner, .. all.Enums]).OfType<T>();
-
     private static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name, text.Contains('"')));
 
     private static string Unspaced(string text) => text.Replace(" ", "", StringComparison.Ordinal);
@@ -286,7 +287,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         : SchemaOf(schema) is var declared && (declared.View(name.Value) is not null || declared.Sequence(name.Value) is not null)
             ? OtherOf(schema, name.Value)
         : FindExactly(schema, name.Value)
-            ?? (!name.IsQuoted && name.Among(DefinitionsOf(schema), table => table.Name.Value) is [var only] ? TableOf(schema, only) : null);
+            ?? (!name.IsQuoted && name.Among(MixedCaseTablesOf(schema), table => table.Name.Value) is [var only] ? TableOf(schema, only) : null);
 
     private PgTable? FindExactly(string schema, string name) => Seen.Find(catalog => catalog.Database.Value == schema) is { } found
         && found.Tables.GetValueOrDefault(new TableName(name)) is { } table && Sight.Sees(found.Database, table.Name) ? TableOf(schema, table) : null;
@@ -309,14 +310,21 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         where Sight.Sees(catalog.Database, table.Name)
         select table;
 
+    /// <summary>Only these can match a name without quotes that no table has exactly.</summary>
+    private IEnumerable<TableDefinition> MixedCaseTablesOf(string schema) =>
+        from catalog in Seen
+        where catalog.Database.Value == schema
+        from table in MixedCase.GetValue(catalog, static all => [.. all.Tables.Values.Where(one => one.Name.Value.AsSpan().ContainsAnyInRange('A', 'Z'))])
+        where Sight.Sees(catalog.Database, table.Name)
+        select table;
+
     private PgTable TableOf(string schema, TableDefinition table) =>
         _tables.GetOrAdd(table, static (table, with) => new PgTable(new DatabaseName(with.schema), table, with.all), (schema, all: this));
 
     private Dictionary<long, PgObject> Numbered()
     {
         var all = CatalogTable.All.Concat<PgObject>(Enums).DistinctBy(one => one.Oid).ToDictionary(one => one.Oid);
-        var schemas = Seen.Where(catalog => !IsOfNode(catalog)).Select(catalog => catalog.Database.Value).Union(Databases).Order(StringComparer.Ordinal);
-        foreach (var one in schemas.SelectMany(ObjectsOf))
+        foreach (var one in NumberedDatabases.SelectMany(ObjectsOf))
             while (!all.TryAdd(one.Oid, one)) one.Oid++;
         return all;
     }
@@ -331,11 +339,12 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private List<PgObject> ObjectsOf(CatalogOwner owner) => Owned.GetOrAdd(owner, _ =>
         owner.IsEnum ? [EnumOf(owner.Database, SchemaOf(owner.Database).Enum(owner.StoredName)!)]
         : FindExactly(owner.Database, owner.StoredName) is { } table ? WithParts(owner.Database, [table], [])
-        : [Find(owner.Database, new PgName(owner.StoredName))!]);
+        : (CatalogTable.Find(owner.Database, owner.StoredName) ?? OtherOf(owner.Database, owner.StoredName)) is { } other ? [other] : []);
 
     private CatalogIndex LoadIndex()
     {
-        var index = CatalogIndex.For(new(Seen, Sight, settings.Database, [.. Databases]), () => ByOid.Values);
+        var index = CatalogIndex.For(
+            new(Seen, Sight, settings.Database, [.. Databases]), () => ByOid.Values, owner => NumberedDatabases.Contains(owner.Database) ? ObjectsOf(owner) : []);
         foreach (var (owner, oids) in index.Renumbered)
         {
             foreach (var (part, oid) in ObjectsOf(owner).Zip(oids)) part.Oid = oid;

@@ -147,7 +147,7 @@ internal static class RelationTables
             one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind == "r" ? Heap : 0,
             (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.Kind,
             (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), one is PgView,
-            related.Contains(one) || catalog.Index.Referenced.Contains(one.Oid), one.Kind == "r" ? "d" : "n"));
+            related.Contains(one) || (one is PgTable table && catalog.Index.IsReferenced(table)), one.Kind == "r" ? "d" : "n"));
 
         // Tools tell tables and views from indexes by this.
         static long RowTypeOf(PgRelation one) => one is PgIndex or PgSequence ? 0 : OidOf($"{one.Home.Database}/type/{one.StoredName}");
