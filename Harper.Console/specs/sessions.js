@@ -50,6 +50,7 @@ test('the session that blocks others should be shown first, and ending it should
     await audit();
   }
 
+  if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/sessions.png` });
   await press('Stop', row('Sessions', 'DELETE FROM'));
   await press('Stop the statement', role('dialog'));
   assert.match(await writer(), /canceling statement/);
