@@ -14,6 +14,7 @@ public sealed class CatalogLookupSpecs(Kennel kennel) : IClassFixture<Kennel>
     [
         "SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 't1'::regclass",
         "SELECT column_name, column_default FROM information_schema.columns WHERE table_schema = 'public' AND table_name = 't1'",
+        $"SELECT attname FROM unnest('{{{PgCatalog.OidOf("data/t1")},7}}'::oid[]) AS src(tbloid) JOIN pg_attribute a ON src.tbloid = a.attrelid",
         "SELECT conname, confrelid, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'public.t1'::regclass",
         "SELECT relname, pg_get_indexdef(indexrelid) FROM pg_class c, pg_index WHERE c.oid = indexrelid AND indrelid = to_regclass('t1')",
         """

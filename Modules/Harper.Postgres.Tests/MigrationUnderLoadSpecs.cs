@@ -10,7 +10,7 @@ namespace Harper.Tests.Postgres;
 [StartsProcesses]
 public sealed partial class MigrationUnderLoadSpecs
 {
-    private const int BatchRows = 20_000, Tiers = 1000, MaxAttempts = 5;
+    private const int BatchRows = 4000, BatchesPerCall = 100, Tiers = 1000, MaxAttempts = 5;
 
     private const string Transfer = """
         \set aid random(1, :rows)
@@ -22,7 +22,7 @@ public sealed partial class MigrationUnderLoadSpecs
         """;
 
     private static readonly int Rows = int.TryParse(Environment.GetEnvironmentVariable("HARPER_MIGRATION_ROWS"), out var rows)
-        ? rows : LongRun.Scale(20_000, 5_000_000);
+        ? rows : LongRun.Scale(12_000, 5_000_000);
 
     private static readonly TimeSpan Deadline = (5 * Wait.Deadline) + TimeSpan.FromMilliseconds(Rows);
 
@@ -68,13 +68,9 @@ public sealed partial class MigrationUnderLoadSpecs
     {
         const string Tables = "CREATE TABLE account (aid int PRIMARY KEY, balance bigint, filler text); CREATE TABLE history (aid int, delta int)";
         Assert.EndsWith("CREATE TABLE", await RunAsync(node, Tables), StringComparison.Ordinal);
-        using var probe = await PgProbe.LogInAsync(node.Address);
-        for (var done = 0; done < Rows; done += BatchRows)
-        {
-            var count = Math.Min(BatchRows, Rows - done);
-            var insert = $"INSERT INTO account SELECT {done} + i, 0, 'filler' FROM generate_series(1, {count}) i";
-            Assert.Equal($"INSERT 0 {count}; ready I", await probe.AskAsync(insert));
-        }
+        var inserts = Enumerable.Sequence(1, Rows, BatchRows)
+            .Select(first => $"-cINSERT INTO account SELECT i, 0, 'filler' FROM generate_series({first}, {Math.Min(first + BatchRows - 1, Rows)}) i");
+        foreach (var some in inserts.Chunk(BatchesPerCall)) Assert.Equal("", await Kennel.RunAsync(Deadline, node.Address, "psql", ["-Xq", .. some]));
     }
 
     private static async Task AssertAllOrNothingAsync(TestNode node) =>

@@ -36,7 +36,7 @@ internal sealed class RowValidation(SchemaDraft draft, RowConsequences rows, Ses
 
         foreach (var (table, kept) in rows.ToValidate)
         {
-            if (!_validation.Validate(kept, space.Table(table)!)) continue;
+            if (HasSameConstraints(kept, draft.Schema.Table(table)!) || !_validation.Validate(kept, space.Table(table)!)) continue;
             var read = ConstraintValidation.NewForeignKeys(kept, draft.Schema.Table(table)!).Select(key => key.Table).Append(table);
             var isCommitted = read.All(name => draft.Schema.Table(name)!.Life.Began > 0 && HasOnlyStoredRows(name));
             changes = changes.HavingValidated(table, isCommitted ? version : null);
@@ -44,6 +44,12 @@ internal sealed class RowValidation(SchemaDraft draft, RowConsequences rows, Ses
 
         return open.Where(Holds).Aggregate(changes, (all, key) => all.HavingValidated(key, version));
     }
+
+    /// <summary>Saves deriving the transaction's catalog, which is as large as the database's.</summary>
+    private static bool HasSameConstraints(TableDeclaration before, TableDeclaration after) =>
+        before.Indexes.Where(index => index.IsUnique).SequenceEqual(after.Indexes.Where(index => index.IsUnique))
+        && before.Checks.SequenceEqual(after.Checks) && before.ForeignKeys.SequenceEqual(after.ForeignKeys)
+        && after.Columns.All(column => !column.IsRequired || before.Columns.Contains(column));
 
     private ForeignKeyLink? EarlierFormOf(ForeignKeyLink key) => ForeignKeyLink.From(draft.Before, draft.OldNameOf(key.Child.Name))
         .FirstOrDefault(old => old.Parent.Name == draft.OldNameOf(key.Parent.Name) && old.Columns == key.Columns);

@@ -236,7 +236,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         var (writes, database) = parts.Data.Writes.Begin(name, 404);
         foreach (var write in pending.Schema?.Changes.Writes ?? []) writes.Add(write);
         if (pending.Schema is var (_, changes) && database.Engine.Catalog is var stored)
-            foreach (var write in Sequences.WritesOfCommit(stored.Schema, changes.Over(stored).Schema)) writes.Add(write);
+            foreach (var write in Sequences.WritesOfCommit(stored.Schema, changes.Over(stored.Schema))) writes.Add(write);
         foreach (var (write, sent) in pending.Writes.Reverse()) writes.Add(write, sent);
         try
         {

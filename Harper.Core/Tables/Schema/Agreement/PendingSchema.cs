@@ -70,8 +70,11 @@ internal sealed class PendingSchema
         return (_last = new Overlay(stored, _rows, seen)).Seen;
     }
 
+    /// <summary>Only the declarations, which cost nothing for the tables that the transaction has left alone.</summary>
+    public DatabaseSchema Over(DatabaseSchema stored) => _rows.Values.Aggregate(stored, (schema, row) => schema.Replace(row.Key, row.Declaration));
+
     /// <summary>Takes what a statement has changed. A table without a life begins one.</summary>
-    /// <param name="before">The schema of <see cref="Over"/>, as the statement found it.</param>
+    /// <param name="before">The schema of <see cref="Over(DatabaseCatalog)"/>, as the statement found it.</param>
     public PendingSchema With(DatabaseSchema before, DatabaseSchema after)
     {
         var rows = _rows;

@@ -59,6 +59,7 @@ internal sealed class CatalogPushdown(PgScope outer)
         if (term is not PgTerm.Named { Path: { Length: <= 2 } path }) return null;
         foreach (var source in sources.Where(source => path.Length == 1 || source.Name == path[0].Value))
         {
+            if (source.Written is PgFrom.Function { Columns: [var only] } && source.Owners is not null && only.Value == path[^1].Value) return (source, true);
             var column = $"{source.Table?.Name}.{path[^1]}";
             if (OidColumns.Contains(column) || NameColumns.Contains(column)) return (source, OidColumns.Contains(column));
         }
@@ -68,12 +69,20 @@ internal sealed class CatalogPushdown(PgScope outer)
 
     private List<Source> Collect(PgFrom from)
     {
-        if (from is not PgFrom.Join join) return [new Source(from, CatalogTableOf(from))];
+        if (from is not PgFrom.Join join) return [new Source(from, CatalogTableOf(from)) { Owners = OwnersListedBy(from) }];
         List<Source> sources = [.. Collect(join.Left), .. Collect(join.Right)];
 
         // The condition of a left join removes no row of its left side.
         Note(join.On, sources, only: join.Kind == JoinKind.Left ? sources[^1] : null);
         return sources;
+    }
+
+    /// <summary>pg_dump names the tables that it wants as <c>unnest('{1,2}'::oid[]) AS src(tbloid)</c>.</summary>
+    private CatalogOwner[]? OwnersListedBy(PgFrom from)
+    {
+        if (from is not PgFrom.Function { Columns: [_], Call: { Name: "unnest", Arguments: [var list] } } || !IsConstant(list)) return null;
+        if (TryLower(list) is not { Value: Literal { Value: object?[] oids } } || !Array.TrueForAll(oids, oid => oid is double and >= 0d)) return null;
+        return [.. oids.SelectMany(oid => OwnersOf((long)(double)oid!)).Distinct()];
     }
 
     private CatalogTable? CatalogTableOf(PgFrom from) =>
