@@ -162,6 +162,8 @@ public sealed class DataSession : IDisposable, IQueryScope
     internal IShareReader? SharesOf(TableAccess table, SearchQuery query, Action tick, CancellationToken cancellation) => RuleOf(table) is not null ? null
         : ReadsOf(table).SharesOf(ViewOf(table), DefinitionOf(table), Readable(table, query).Condition, table.Counts, tick, cancellation);
 
+    internal bool CanPushDownTyped(TableAccess table) => ReadsOf(table).CanPushDownTyped(ViewOf(table), DefinitionOf(table));
+
     /// <summary>Holders that join know no rule by row either.</summary>
     /// <param name="tables">Those of the part.</param>
     internal Joiners? JoinersOf(TableAccess[] tables, JoinedPart part, Action tick, CancellationToken cancellation) =>

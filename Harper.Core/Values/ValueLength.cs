@@ -34,26 +34,31 @@ public static class ValueLength
     /// Checks bytes from outside: the span must hold exactly so many values, each complete in itself, none nested too deep, and every text valid UTF-8.
     /// </summary>
     /// <exception cref="ValueFormatException">The span does not pass the check.</exception>
-    public static void Check(ReadOnlySpan<byte> values, int count)
+    public static void Check(ReadOnlySpan<byte> values, int count) => Check(values, count, checksText: true);
+
+    /// <summary>Checks one value that SQL has computed and nobody stores. SQL marks values such as numerics with a name that is not UTF-8.</summary>
+    internal static void CheckComputed(ReadOnlySpan<byte> value) => Check(value, 1, checksText: false);
+
+    private static void Check(ReadOnlySpan<byte> values, int count, bool checksText)
     {
         for (; count > 0; count--)
         {
             // Each value gets its own reader, because a value may not use names that another one defines.
             var reader = new ValueReader(values);
-            Check(ref reader, 0);
+            Check(ref reader, 0, checksText);
             values = values[reader.Position..];
         }
 
         if (!values.IsEmpty) throw new ValueFormatException($"{values.Length} bytes follow the last value.");
     }
 
-    private static void Check(ref ValueReader reader, int depth)
+    private static void Check(ref ValueReader reader, int depth, bool checksText)
     {
         if (depth > ValueReader.MaxDepth) throw ValueFormatException.TooDeep();
         var inside = 0;
         switch (reader.Kind)
         {
-            case ValueKind.Text:
+            case ValueKind.Text when checksText:
                 CheckText(reader.ReadText());
                 break;
             case ValueKind.BigInteger:
@@ -75,7 +80,7 @@ public static class ValueLength
                 break;
         }
 
-        for (; inside > 0; inside--) Check(ref reader, depth + 1);
+        for (; inside > 0; inside--) Check(ref reader, depth + 1, checksText);
     }
 
     private static void CheckText(ReadOnlySpan<byte> text)

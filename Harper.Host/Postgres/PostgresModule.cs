@@ -59,8 +59,11 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static PostgresPorts PortsOf(HarperConfig config) => new(config);
 
-    private sealed class LateDialect : IExpressionDialect, IIndexBinder
+    private sealed class LateDialect : Core.Sql.ITypedDialect, IIndexBinder
     {
+        public Core.Sql.ISqlSession? ImportSession(Dictionary<string, string> settings, Core.Sql.ISqlHost host) =>
+            PgExpressionDialect.Instance.ImportSession(settings, host);
+
         public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) => PgExpressionDialect.Instance.Open(database, schema, now);
 
         public IIndexKeyWriter? OpenIndex(DatabaseName database, TypedIndex index) => PgExpressionDialect.Instance.OpenIndex(database, index);

@@ -36,6 +36,9 @@ internal class TableReads
     public virtual IShareReader? SharesOf(
         IReadView view, TableDefinition table, SearchCondition? condition, Metrics.TableCounts? counts, Action tick, CancellationToken cancellation) => null;
 
+    /// <inheritdoc cref="Core.Sql.ISqlHost.CanPushDownTyped"/>
+    public virtual bool CanPushDownTyped(IReadView view, TableDefinition table) => false;
+
     /// <summary>The replicas that join their shares of these tables. Null: the caller must join.</summary>
     public virtual Joiners? JoinersOf(IReadView view, TableDefinition[] tables, JoinedPart part, Action tick, CancellationToken cancellation) => null;
 

@@ -34,6 +34,9 @@ internal sealed class SpreadReads : TableReads
         IReadView view, TableDefinition table, SearchCondition? condition, Metrics.TableCounts? counts, Action tick, CancellationToken cancellation) =>
         ((SpreadView)view).Routed(table) is { } routed ? RoutedShares.Of(routed.Reader, condition, counts, tick, cancellation) : null;
 
+    public override bool CanPushDownTyped(IReadView view, TableDefinition table) => ((SpreadView)view).Routed(table)?.Reader.Routed is { } routed
+        && routed.Layout.Nodes.All(node => routed.Table.Holders.EvaluatesTyped(node.Name) || !routed.IsPresent(node.Name));
+
     public override Joiners? JoinersOf(IReadView view, TableDefinition[] tables, JoinedPart part, Action tick, CancellationToken cancellation) =>
         RoutedJoins.Of(part, Array.ConvertAll(tables, table => (RoutedShares?)SharesOf(view, table, null, null, tick, cancellation)), cancellation);
 

@@ -39,7 +39,7 @@ internal sealed record StretchQuestion(IndexWalk Walk)
     public static StretchQuestion OfKeys(IndexRange range, bool descending) => new(new IndexWalk("", range, descending));
 
     /// <exception cref="InvalidDataException">The bytes are no such question.</exception>
-    public static StretchQuestion Read(ReadOnlyMemory<byte> bytes)
+    public static StretchQuestion Read(ReadOnlyMemory<byte> bytes, Constraints.IExpressionDialect? dialect = null)
     {
         var from = new StoredReader(bytes);
         var (attribute, descending, limit) = (from.Text(), from.Byte() != 0, Math.Clamp(from.Number(), 1, HolderQuestion.MaxKeys));
@@ -57,7 +57,7 @@ internal sealed record StretchQuestion(IndexWalk Walk)
             Among = [.. among],
             Sieve = from.Counted() is { IsEmpty: false } sieve ? Sieve.Read(sieve) : null,
             Best = from.Counted() is { IsEmpty: false } best ? BestRecords.Read(best) : null,
-            Statement = from.Counted() is { IsEmpty: false } statement ? StatementPart.Read(statement) : null,
+            Statement = from.Counted() is { IsEmpty: false } statement ? StatementPart.Read(statement, dialect) : null,
         };
         return from.AtEnd ? question : question with { Walk = question.Walk with { Order = MergedScan.Read(ref from) } };
     }

@@ -37,6 +37,9 @@ public interface ISqlHost
     /// <summary>The holders that would give the records of a search in a routed table, in blocks. Null: they cannot.</summary>
     internal Sharing.IShareReader? SharesOf(DatabaseName database, TableName table, SearchQuery query) => null;
 
+    /// <summary>Whether the replicas of a fully sharded table can evaluate typed expressions.</summary>
+    internal bool CanPushDownTyped(DatabaseName database, TableName table) => false;
+
     /// <summary>The holders that would join and group their shares. Null: they cannot.</summary>
     internal Sharing.Joiners? JoinersOf(DatabaseName database, Sharing.JoinedPart part) => null;
 

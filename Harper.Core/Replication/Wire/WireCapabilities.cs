@@ -44,6 +44,9 @@ public static class WireCapabilities
     /// <summary>The node can be attached to the replicas of a routed table, and serves nodes that are.</summary>
     internal const string Attached = "attached-1";
 
+    /// <summary>As a replica, the node evaluates typed expressions and exact sums (ADR 49).</summary>
+    internal const string TypedPushdown = "typed-sql-1";
+
     /// <summary>The node takes packed messages, and obeys LINK_WISH.</summary>
     internal const string Links = "links-1";
 
@@ -94,6 +97,7 @@ public static class WireCapabilities
     [
         Snapshots,
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
+        TypedPushdown,
         Schemas, PersonRoles, ReplicaRole, OnlineSchemas,
         WriteIntents, TableRenames,
     ];

@@ -18,7 +18,7 @@ using Harper.Core.Values;
 namespace Harper.Actors.Postgres;
 
 /// <summary>Lets the core compute what tables declare in PostgreSQL's dialect.</summary>
-internal sealed class PgExpressionDialect : IExpressionDialect, IIndexBinder
+internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
 {
     public static readonly PgExpressionDialect Instance = new();
 
@@ -73,6 +73,8 @@ internal sealed class PgExpressionDialect : IExpressionDialect, IIndexBinder
             TableDeclaration table, string expression, ColumnType? type, in EncodedRecord row, Func<string, long>? next = null) =>
             Opened.Compute(table, expression, type, row, next);
     }
+
+    public ISqlSession? ImportSession(Dictionary<string, string> settings, ISqlHost host) => PushedSettings.Import(settings, OfNode, host);
 
     /// <summary>All that an expression over one row may use: the clock, chance, and the types of its database.</summary>
     private sealed class RowHost(DatabaseCatalog catalog) : ISqlHost, ISqlNode

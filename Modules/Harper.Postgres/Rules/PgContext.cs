@@ -47,6 +47,10 @@ internal sealed class PgContext(ISqlHost? host, PgSettings settings, DateTimeOff
     /// <summary>The sessions and locks of the cluster. A statement fetches them once, so that its joins agree.</summary>
     public Task<ClusterActivity> Activity => field ??= Sessions?.ReadAsync() ?? throw PgError.NotServed("reading sessions in this place");
 
+    public Dictionary<string, string> ExportSettings() => PushedSettings.Export(this);
+
+    public Functions.SqlFunction? FindFunction(Functions.FunctionSignature signature) => PgFunctionCatalog.Find(signature);
+
     public static PgContext Of(SqlRun run) => (PgContext)run.Session!;
 
     /// <inheritdoc cref="PgCatalog.Listing"/>

@@ -89,6 +89,8 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     Core.Sql.Sharing.IShareReader? ISqlHost.SharesOf(DatabaseName database, TableName table, SearchQuery query) =>
         Shares is { } own ? own.Of(table, query) : session.SharesOf(Open(database, table), query, CheckDeadline, _cancellation);
 
+    bool ISqlHost.CanPushDownTyped(DatabaseName database, TableName table) => session.CanPushDownTyped(Open(database, table));
+
     Core.Sql.Sharing.Joiners? ISqlHost.JoinersOf(DatabaseName database, Core.Sql.Sharing.JoinedPart part) =>
         session.JoinersOf(Array.ConvertAll(part.Tables, table => Open(database, table.Name)), part, CheckDeadline, _cancellation);
 

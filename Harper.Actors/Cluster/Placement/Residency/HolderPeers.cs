@@ -28,6 +28,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     private readonly ConcurrentDictionary<NodeName, long> _firstAsked = new();
     private readonly ConcurrentDictionary<NodeName, bool> _renaming = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _evaluatesTyped = new();
     private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new(), _draining = new(), _writing = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
@@ -53,6 +54,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         if (view.Current.Plan.Find(peer) is null) return;
         _original[peer] = name.Announcement is null;
         _routing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Routed) == true;
+        _evaluatesTyped[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.TypedPushdown) == true;
         _draining[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Drain) == true;
         _writing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Writes) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
@@ -106,6 +108,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
 
     public bool IsRouting(NodeName peer) => _routing.GetValueOrDefault(peer);
+
+    public bool EvaluatesTyped(NodeName node) => node == Self || _evaluatesTyped.GetValueOrDefault(node);
 
     public bool MayRoute(NodeName peer) => _routing.GetValueOrDefault(peer, true);
 

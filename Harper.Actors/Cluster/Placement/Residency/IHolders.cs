@@ -28,6 +28,9 @@ internal interface IHolders
     /// <summary>False: the peer is known to be of a version that cannot route tables.</summary>
     bool MayRoute(NodeName peer) => true;
 
+    /// <summary>Whether the node is this one, or has announced <see cref="Core.Wire.WireCapabilities.TypedPushdown"/>.</summary>
+    bool EvaluatesTyped(NodeName node) => node == Self;
+
     /// <summary>Null: all nodes are central.</summary>
     TableRoles? RolesOf(SpreadTable table) => null;
 

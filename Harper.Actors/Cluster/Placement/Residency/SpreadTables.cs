@@ -204,7 +204,7 @@ public sealed class SpreadTables
             if (!MayRead(spread)) throw OperationError.NotFound("it does not share the table");
             if (question.Topic == HolderTopic.Joined)
             {
-                var (part, sends) = (JoinedPart.Read(question.Body), known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends);
+                var (part, sends) = (JoinedPart.Read(question.Body, database.Engine.Dialect), known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends);
                 if (!Array.TrueForAll(part.Tables, table => LocalTables.MayPass(catalog, table.Name, sends)))
                     throw OperationError.NotFound("it does not share every table of the join");
                 return new ControlFrame.HolderResponse(request.RequestId, await JoinAsync(spread, peer, part, cancellation).ConfigureAwait(false));

@@ -61,8 +61,8 @@ internal static class RoutedAnswers
         (>= ReadAnswers.Rows and <= ReadAnswers.MergedTally) or ReadAnswers.Sum => ReadAnswers.AnswerAsync(table, question),
         ReadAnswers.TwinCheck => Task.FromResult(Twins.Answer(table, question)),
         ReadAnswers.Kinds => Task.FromResult(ReplicaKinds.Answer(table.Table, question.Body)),
-        ReadAnswers.Blocks =>
-            Task.FromResult(RoutedShares.Answer(table, question.LayoutId, Core.Sql.Sharing.ShareQuestion.Read(question.Body))?.Write() ?? default),
+        ReadAnswers.Blocks => Task.FromResult(RoutedShares.Answer(
+            table, question.LayoutId, Core.Sql.Sharing.ShareQuestion.Read(question.Body, table.Table.Database.Engine.Dialect))?.Write() ?? default),
 
         // 50 to 59: subscribers.
         >= 50 and < 60 => Following.FollowAnswers.AnswerAsync(table, question, cancellation),

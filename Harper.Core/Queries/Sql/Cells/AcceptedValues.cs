@@ -4,7 +4,7 @@ namespace Harper.Core.Sql.Cells;
 
 /// <summary>The numbers are those on the wire.</summary>
 [Flags]
-internal enum PlainKinds : byte { None = 0, Texts = 1, WholeNumbers = 2, Fractions = 4, Dates = 8, Truths = 16 }
+internal enum PlainKinds : byte { None = 0, Texts = 1, WholeNumbers = 2, Fractions = 4, Dates = 8, Truths = 16, BigIntegers = 32 }
 
 /// <summary>The plain values for which a function of one value is true and cannot fail. Null is always among them.</summary>
 internal sealed record AcceptedValues(PlainKinds Kinds)
@@ -19,7 +19,7 @@ internal sealed record AcceptedValues(PlainKinds Kinds)
         CellKind.Text => Has(PlainKinds.Texts),
         CellKind.Date => Has(PlainKinds.Dates),
         CellKind.Truth => Has(PlainKinds.Truths),
-        _ => false,
+        _ => Has(PlainKinds.BigIntegers) && value.TryGetInteger(out _),
     };
 
     private bool Has(double number) => double.IsNaN(number) || Has((long)number == number ? PlainKinds.WholeNumbers : PlainKinds.Fractions);

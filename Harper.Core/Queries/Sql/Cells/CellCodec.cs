@@ -11,6 +11,9 @@ namespace Harper.Core.Sql.Cells;
 /// </summary>
 internal static class CellCodec
 {
+    /// <summary>How <see cref="Postgres.PgValue.Write"/> begins a numeric of 64 bits. Its digits and its scale follow.</summary>
+    private static ReadOnlySpan<byte> DecimalPrefix => [0x81, 0xA1, 0xFF, Token.FixArray | 2, Token.Int64];
+
     /// <summary>Moves <paramref name="at"/> past the value.</summary>
     public static Cell Read(byte[] bytes, ref int at)
     {
@@ -38,6 +41,8 @@ internal static class CellCodec
         else if (cell.IsText) new ValueWriter(to).Text(cell.Text);
         else if (cell.IsNull) to.Byte(Token.Null);
         else if (cell.IsNumeric) new ValueWriter(to).Date(cell.Number);
+        else if (cell.TryGetInteger(out var integer)) WriteInt64(integer, to.Byte(Token.Int64));
+        else if (cell.AsDecimal() is { } number) WriteInt64(number.Digits, to.Bytes(DecimalPrefix)).Byte((byte)number.Scale);
         else SqlCodec.Encode(cell.Box(), new ValueWriter(to));
     }
 
@@ -59,9 +64,19 @@ internal static class CellCodec
         return cell;
     }
 
+    private static ByteBuilder WriteInt64(long integer, ByteBuilder to) => to.UInt32((uint)(integer >> 32)).UInt32((uint)integer);
+
     private static Cell ReadRare(byte[] bytes, ref int at)
     {
-        var reader = new ValueReader(bytes.AsSpan(at));
+        var rest = bytes.AsSpan(at);
+        if (rest[0] == Token.Int64) return Past(Cell.OfBigInteger(BinaryPrimitives.ReadInt64BigEndian(rest[1..])), 9, ref at);
+        if (rest.StartsWith(DecimalPrefix) && rest[DecimalPrefix.Length + 8] is <= SmallDecimal.MaxScale and var scale)
+        {
+            var digits = BinaryPrimitives.ReadInt64BigEndian(rest[DecimalPrefix.Length..]);
+            return Past(Cell.OfDecimal(new(digits, scale)), DecimalPrefix.Length + 9, ref at);
+        }
+
+        var reader = new ValueReader(rest);
         var cell = reader.Kind switch
         {
             ValueKind.Number => reader.ReadNumber() is var number && double.IsNaN(number) ? default : Cell.Of(number),

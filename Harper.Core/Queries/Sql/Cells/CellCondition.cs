@@ -32,12 +32,19 @@ internal abstract class CellCondition : CellFormula
             return block.Test(right is Constant or Steady ? one : null, row => OfAlike(one[row], other[row]));
         }
 
-        private double OfAlike(in Cell one, in Cell other) => one.IsNull || other.IsNull ? double.NaN
-            : one.Kind != other.Kind || one.Kind == CellKind.Boxed || one.Text.Length >= ShortText ? RowBlock.Undecided
-            : NumberLane.Of(CellOrder.Compare(one, other) switch { < 0 => _ifLess, > 0 => _ifGreater, _ => _ifEqual });
+        private double OfAlike(in Cell one, in Cell other)
+        {
+            if (one.IsNull || other.IsNull) return double.NaN;
+            if (one.Kind == other.Kind && one.Kind != CellKind.Boxed && one.Text.Length < ShortText)
+                return NumberLane.Of(Holds(CellOrder.Compare(one, other)));
+            return CellOrder.CompareExact(one, other) is { } order ? NumberLane.Of(Holds(order)) : RowBlock.Undecided;
+        }
+
+        private bool Holds(int order) => order switch { < 0 => _ifLess, > 0 => _ifGreater, _ => _ifEqual };
 
         private bool? OfRare(Cell one, Cell other)
         {
+            if (CellOrder.CompareExact(one, other) is { } order) return Holds(order);
             if (one.Kind != CellKind.Truth) run.Host.CheckDeadline();
             return Operators.Comparison(sign)(one.Box(), other.Box());
         }

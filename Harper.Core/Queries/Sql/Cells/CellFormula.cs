@@ -106,19 +106,28 @@ internal abstract class CellFormula
     }
 
     /// <summary>A function of two numbers that gives NaN where only its general form can tell the result, or the error.</summary>
-    public sealed class Checked(Func<double, double, double> compute, CellFormula left, CellFormula right, Func<object?, object?, object?> general)
-        : CellFormula
+    public sealed class Checked(Func<double, double, double> compute, CellFormula left, CellFormula right, Func<Cell, Cell, Cell> general) : CellFormula
     {
         public override Cell Of(Cell[] row)
         {
             var (one, other) = (left.Of(row), right.Of(row));
             var result = one.IsNumber && other.IsNumber ? compute(one.Number, other.Number) : double.NaN;
-            return double.IsNaN(result) ? Cell.Unbox(general(one.Box(), other.Box())) : Cell.Of(result);
+            return double.IsNaN(result) ? general(one, other) : Cell.Of(result);
         }
 
         public override Lane? Of(RowBlock block) =>
             left.Of(block) is NumberLane { Kind: CellKind.Number } one && right.Of(block) is NumberLane { Kind: CellKind.Number } other
                 ? block.Compute(compute, one, other) : null;
+    }
+
+    /// <summary>A function of one or two cells. A single argument is passed twice.</summary>
+    public sealed class Applied(Func<Cell, Cell, Cell> apply, CellFormula left, CellFormula? right) : CellFormula
+    {
+        public override Cell Of(Cell[] row)
+        {
+            var first = left.Of(row);
+            return apply(first, right is null ? first : right.Of(row));
+        }
     }
 
     /// <summary>A part of a stored text as a view of its bytes, if it has only ASCII up to there.</summary>

@@ -49,7 +49,9 @@ internal readonly struct CellFormulas(Formulas formulas)
     private CellFormula? Unboxed(Call call) => (call.Name, call.Arguments) switch
     {
         (_, [var left, var right]) when call.Function is { OfNumbers: { } compute, TakesNull: false } =>
-            new CellFormula.Checked(compute, Of(left), Of(right), OfBoxes(call)),
+            new CellFormula.Checked(compute, Of(left), Of(right), OfCells(call)),
+        (_, [var first, .. { Length: <= 1 } rest]) when call.Function is { OfCells: not null, TakesNull: false } && SlotsOf(call).Any() =>
+            new CellFormula.Applied(OfCells(call), Of(first), rest is [var second] ? Of(second) : null),
         (_, [Field field]) when call.Function?.Accepts is { } accepted => accepted.Of(field.Slot, Boxing(call, formulas.Of(call))),
         (_, [Field text, var from, var length]) when call is { Name: "SUBSTRING" or "SUBSTR" } or { Intrinsic: Intrinsic.Substring } =>
             TextPart(call, text, CountOf(from) - 1, CountOf(length)),
@@ -106,10 +108,22 @@ internal readonly struct CellFormulas(Formulas formulas)
         return new CellCondition.Among(Of(sought), () => constants, general: null, formulas.Run);
     }
 
+    /// <summary>A strict function that boxes its arguments only where <see cref="SqlFunction.OfCells"/> gives no result.</summary>
+    private Func<Cell, Cell, Cell> OfCells(Call call)
+    {
+        var (unboxed, general) = (call.Function!.OfCells, OfBoxes(call));
+        return (left, right) =>
+        {
+            if (left.IsNull || right.IsNull) return default;
+            var result = unboxed is null ? default : unboxed(left, right);
+            return result.IsNull ? Cell.Unbox(general(left.Box(), right.Box())) : result;
+        };
+    }
+
     /// <summary>The general operator, applied to two values that are computed already.</summary>
     private Func<object?, object?, object?> OfBoxes(Call call)
     {
-        var general = formulas.Of(call with { Arguments = [new Field(call.At, 0, 0, "", null), new Field(call.At, 0, 1, "", null)] });
+        var general = formulas.Of(call with { Arguments = [.. call.Arguments.Select((_, slot) => new Field(call.At, 0, slot, "", null))] });
         return (left, right) => general([left, right]);
     }
 }

@@ -16,7 +16,15 @@ internal sealed class CellOrder : IEqualityComparer<Cell>
     {
         if (left.IsNumeric && right.IsNumeric) return left.Number < right.Number ? -1 : left.Number > right.Number ? 1 : 0;
         if (left.IsText && right.IsText) return left.Text.SequenceCompareTo(right.Text);
-        return left.IsNull || right.IsNull ? (right.IsNull ? 1 : 0) - (left.IsNull ? 1 : 0) : SqlOrder.Compare(left.Box(), right.Box());
+        if (left.IsNull || right.IsNull) return (right.IsNull ? 1 : 0) - (left.IsNull ? 1 : 0);
+        return CompareExact(left, right) ?? SqlOrder.Compare(left.Box(), right.Box());
+    }
+
+    /// <summary>Compares two integers or two small numerics without boxing them. Returns null for other values.</summary>
+    public static int? CompareExact(in Cell left, in Cell right)
+    {
+        if (left.TryGetInteger(out var one) && right.TryGetInteger(out var other)) return one.CompareTo(other);
+        return left.AsDecimal() is { } first && right.AsDecimal() is { } second ? first.CompareTo(second) : null;
     }
 
     public static int Compare(in Cell left, in Cell right, Direction direction)
@@ -42,6 +50,8 @@ internal sealed class CellOrder : IEqualityComparer<Cell>
         {
             CellKind.Truth => (1UL, 0UL),
             CellKind.Text => (3UL, BitsOf(cell.Text)),
+            CellKind.Boxed when cell.TryGetInteger(out var integer) => (2UL, BitsOf(integer)),
+            CellKind.Boxed when (cell.AsDecimal()?.ToDouble() ?? (cell.Box() as Postgres.PgNumeric)?.ToDouble()) is { } near => (4UL, BitsOf(near)),
             CellKind.Boxed => cell.Box() is string ? (3UL, BitsOf(cell.AsStored().Text))
                 : SqlOrder.IsNumber(cell.Box()) ? (2UL, BitsOf(SqlValue.Number(cell.Box())!.Value)) : (4UL, 0UL),
             _ => (2UL, BitsOf(cell.Number)),
@@ -61,8 +71,12 @@ internal sealed class CellOrder : IEqualityComparer<Cell>
         return (int)(((bits ^ (bits >> 32)) * 0x94D049BB133111EB) >> 32);
     }
 
-    private static int HashOfBoxed(in Cell cell) => cell.Box() switch
+    private static int HashOfBoxed(in Cell cell) => cell.Boxed switch
     {
+        // Up to 1,024 neighbouring integers round to one double, and only one of them equals it.
+        _ when cell.TryGetInteger(out var integer) => Hash(integer) + (int)(integer - (long)(double)integer),
+        _ when cell.AsDecimal() is { } small => small.ValueHash(),
+        Postgres.PgNumeric large => large.GetHashCode(),
         string => Hash(cell.AsStored()),
         var value => SqlOrder.IsNumber(value) ? Hash(SqlValue.Number(value)!.Value) : SqlOrder.Equality.GetHashCode(value),
     };

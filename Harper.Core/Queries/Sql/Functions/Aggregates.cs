@@ -49,6 +49,7 @@ internal static class Aggregates
         "COUNT" => new Count(),
         "SUM" or "AVG" or "MEAN" => new Total(isMean: call.Name != "SUM"),
         "MIN" or "MAX" => new Extreme(call.Name == "MIN" ? -1 : 1),
+        Postgres.PgAggregates.ExactSum => new Postgres.PgAggregates.ExactTotal(),
         _ => null,
     };
 

@@ -17,6 +17,12 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
     /// <summary>The same for two numbers, without boxes. NaN: only <see cref="Apply"/> can tell.</summary>
     public Func<double, double, double>? OfNumbers { get; init; }
 
+    /// <summary>The same for one or two cells that are not null. It returns a null cell where only <see cref="Apply"/> can tell.</summary>
+    public Func<Cells.Cell, Cells.Cell, Cells.Cell>? OfCells { get; init; }
+
+    /// <summary>Returns a cheaper call with the same result, or null. It runs after planning, so plans and indexes see the original.</summary>
+    public Func<Syntax.Call, Syntax.Call?>? Specialize { get; init; }
+
     /// <summary>No value makes it fail. The planner knows that of the functions of the engine by their names.</summary>
     public bool NeverFails { get; init; }
 

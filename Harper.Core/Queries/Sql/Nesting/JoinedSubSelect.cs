@@ -108,7 +108,7 @@ internal sealed class JoinedSubSelect
         return ComparesNoColumn()
             && (IsUnique || (_inner is { Limit: 1, Distinct: false } && _inner.Order.TrueForAll(term => OuterTies.IsFixed(term.Value))));
 
-        static bool IsSmall(Call call) => OuterTies.IsFixed(call) && (Aggregates.Merging(call) is not null || call.Name is Postgres.PgAggregates.ExactSum);
+        static bool IsSmall(Call call) => OuterTies.IsFixed(call) && Aggregates.Merging(call) is not null;
     }
 
     /// <summary>It is grouped by what must equal the outer row, so its group is one of those that the join makes anyway.</summary>

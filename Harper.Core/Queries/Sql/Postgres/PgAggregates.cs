@@ -9,27 +9,44 @@ internal static class PgAggregates
     public const string ExactSum = "(exact sum)", Squares = "(squares)";
 
     /// <summary>Adds whole numbers or numerics to a numeric, or intervals to one.</summary>
-    internal sealed class ExactTotal : Aggregate
+    internal sealed class ExactTotal : MergingAggregate
     {
-        private Int128? _whole;
+        /// <summary>The sum of the small values that have the scale of the first one. No count of rows makes it overflow.</summary>
+        private Int128 _digits;
+        private int? _scale;
         private PgValue? _other;
+
+        public override (object? Value, long Count) Partial => (Result(), 0);
+
+        public override long Merge(object? value, long count) => Add(value);
+
+        public override long Add(object? value) => Add(Cell.Unbox(value));
 
         public override long Add(in Cell value)
         {
-            if (!value.IsNumber || (long)value.Number != value.Number) return Add(value.Box());
-            _whole = (_whole ?? 0) + (long)value.Number;
+            if (value.IsNull) return 0;
+            var small = value.TryGetInteger(out var integer) ? new SmallDecimal(integer, 0) : value.AsDecimal();
+            if (small is var (digits, scale) && (_scale ??= scale) == scale) _digits += digits;
+            else _other = Plus(value.Box()!);
             return 0;
         }
 
-        public override long Add(object? value)
+        public override object? Result() => _scale is { } scale ? Plus(new PgNumeric(_digits, scale)) : _other;
+
+        private PgValue Plus(object value)
         {
-            if (value is PgNumeric number) _other = (_other as PgNumeric)?.Plus(number) ?? number;
-            else if (value is PgInterval span) _other = (_other as PgInterval)?.Plus(span) ?? span;
-            else if (value is not null) _whole = (_whole ?? 0) + PgValue.Long(value);
-            return 0;
-        }
+            try
+            {
+                if (value is PgInterval span) return (_other as PgInterval)?.Plus(span) ?? span;
+            }
+            catch (OverflowException)
+            {
+                throw PgError.OutOfRange(PgType.Interval);
+            }
 
-        public override object? Result() => _whole is { } whole ? PgNumeric.Of(whole) : _other;
+            var number = value as PgNumeric ?? PgNumeric.Of(PgValue.Long(value));
+            return (_other as PgNumeric)?.Plus(number) ?? number;
+        }
     }
 
     /// <summary>

@@ -27,7 +27,9 @@ internal sealed class HolderHost(DateTimeOffset now) : ISqlHost
 
     public MemoryLease Memory { get; } = new(new MemoryBudget(MostBytes));
 
-    public static SqlRun RunOf(StatementPart part) => new(new HolderHost(DateTimeOffset.FromUnixTimeMilliseconds(part.Now)), new SqlText(""), 0);
+    public static HolderHost At(long milliseconds) => new(DateTimeOffset.FromUnixTimeMilliseconds(milliseconds));
+
+    public static SqlRun RunOf(StatementPart part) => new(At(part.Now), new SqlText(""), 0) { Session = part.Session };
 
     public static OperationError Refusal() => OperationError.Bad("only the node that runs the statement can do this");
 

@@ -108,7 +108,7 @@ internal sealed class PartialGroups(StatementPart part)
         for (var i = 0; i < count; i++)
         {
             var value = from.Counted().Span;
-            ValueLength.Check(value, 1);
+            ValueLength.CheckComputed(value);
             values[i] = SqlCodec.Decode(value);
         }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Harper.Core.Constraints;
 using Harper.Core.Records;
 using Harper.Core.Routing;
 using Harper.Core.Sql.Cells;
@@ -6,7 +7,6 @@ using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
-using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Sharing;
 
@@ -18,14 +18,16 @@ namespace Harper.Core.Sql.Sharing;
 /// <param name="Now">When the statement began, in milliseconds since 1970.</param>
 internal sealed record StatementPart((string Name, int Slot)[] Fields, Expression? Filter, long Now)
 {
-    private const int MostBytes = 64 << 10, MostDepth = 64, MostSlots = 10_000;
-    private const byte OfNothing = 0, OfLiteral = 1, OfField = 2, OfCall = 3, OfGuard = 4;
+    private const int MostBytes = 64 << 10;
 
     /// <summary>So many rows travel in blocks at the cost of one record that a search sends.</summary>
     private const int RowsOfRecord = 32;
 
-    /// <summary>PostgreSQL's LIKE on a holder, which leaves the values to the asker that a <see cref="PlainPattern"/> cannot judge.</summary>
-    private static readonly SqlFunction OnlyPlain = new("LIKE", 2, 2, (_, _) => throw HolderHost.Refusal());
+    /// <summary>The session in which typed expressions are evaluated. Null if some replica cannot evaluate them.</summary>
+    public ISqlSession? Session { get; init; }
+
+    /// <summary>Its <see cref="Bytes"/> may go only to nodes that evaluate typed expressions (ADR 49).</summary>
+    public bool IsTyped { get; private init; }
 
     public Expression[] Keys { get; init; } = [];
 
@@ -44,12 +46,12 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     public ReadOnlyMemory<byte> Bytes { get; private init; }
 
     /// <summary>This part, if it may go with a search of records. Holders of an earlier release answer that too, and they lack some functions.</summary>
-    public StatementPart? ForRecords => Expressions.SelectMany(each => each.Parts()).Any(IsOnlyForBlocks) ? null : this;
+    public StatementPart? ForRecords => !IsTyped && Expressions.SelectMany(each => each.Parts()).Any(IsOnlyForBlocks) ? null : this;
 
     private IEnumerable<Expression> Expressions => Keys.Concat(Aggregates).Concat(Order.Select(term => term.Value)).Append(Filter).OfType<Expression>();
 
     /// <summary>For a search of records. Null: the table is not routed, or has no filter that its holders can test better than the search does.</summary>
-    public static StatementPart? OfFilter(TablePlan table) => TableReads.IsExact(table) ? null : Of(table)?.ForRecords?.Written();
+    public static StatementPart? OfFilter(TablePlan table) => TableReads.IsExact(table) ? null : Of(table)?.Written()?.ForRecords;
 
     /// <summary>The reading of a table in blocks, with those of its conditions that can travel. Null: an index would leave out nearly all records.</summary>
     /// <param name="left">The conditions that are left to the asker.</param>
@@ -95,27 +97,36 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
             : null;
 
     /// <exception cref="InvalidDataException">The bytes are no part of a statement.</exception>
-    public static StatementPart Read(ReadOnlyMemory<byte> bytes)
+    public static StatementPart Read(ReadOnlyMemory<byte> bytes, IExpressionDialect? dialect = null)
     {
         var from = new StoredReader(bytes);
         var (now, keep, fields) = ((long)from.Double(), from.Number(), new (string Name, int Slot)[from.Count()]);
-        for (var i = 0; i < fields.Length; i++) fields[i] = (from.Text(), Slot(from.Number()));
-        var filter = Read(ref from, 0);
-        var (keys, aggregates, values) = (ReadAll(ref from, 0), ReadAll(ref from, 0), ReadAll(ref from, 0));
+        for (var i = 0; i < fields.Length; i++) fields[i] = (from.Text(), ExpressionCodec.Slot(from.Number()));
+        var settings = ExpressionCodec.ReadSettings(ref from);
+        var session = settings is null ? null : (dialect as ITypedDialect)?.ImportSession(settings, HolderHost.At(now));
+        var codec = new ExpressionCodec(session);
+        var filter = codec.Read(ref from);
+        var (keys, aggregates, values) = (codec.ReadAll(ref from), codec.ReadAll(ref from), codec.ReadAll(ref from));
         var isOfPartitions = values.Length == 0 && !from.AtEnd;
-        if (isOfPartitions) values = ReadAll(ref from, 0);
+        if (isOfPartitions) values = codec.ReadAll(ref from);
         var order = new OrderTerm[values.Length];
         for (var i = 0; i < order.Length; i++) order[i] = new OrderTerm(values[i], new Direction(from.Byte() != 0, from.Byte() != 0));
         return new StatementPart(fields, filter, now)
         {
             Keys = keys,
-            Aggregates = Array.ConvertAll(aggregates, each => each is Call call && PartialGroups.CanMerge(call) ? call : throw Malformed()),
+            Aggregates = Array.ConvertAll(aggregates, each => each is Call call && PartialGroups.CanMerge(call) ? call : throw ExpressionCodec.Malformed()),
             Order = order,
             Keep = Math.Min(keep, 2 * BestRecords.MostKept),
             IsOfPartitions = isOfPartitions,
             Bytes = bytes,
+            Session = session,
+            IsTyped = settings is not null,
         };
     }
+
+    /// <inheritdoc cref="Session"/>
+    public static ISqlSession? SessionFor(BoundTable table, SqlRun run) =>
+        run.Session is { } session && (run.ReadsOwnShares || run.Host.CanPushDownTyped(table.Source.Database, table.Source.Table)) ? session : null;
 
     public bool Reads(int slot) => Array.Exists(Fields, field => field.Slot == slot);
 
@@ -125,47 +136,43 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     private static StatementPart? Of(TablePlan table) =>
         table.Table is { Rows: null, Definition: { IsRouted: true } definition } && table.Table.Slots.Keys.All(name => definition.Derived.Find(name) is null)
             ? new([.. table.Table.Slots.Select(slot => (slot.Key, slot.Value))], table.Filter?.Source, table.Run.Host.Now.ToUnixTimeMilliseconds())
+            { Session = SessionFor(table.Table, table.Run) }
             : null;
 
     /// <summary>Sub-selects, chance and shapes need what only the asker has.</summary>
-    private bool Travels(Expression expression) => DepthOf(expression) <= MostDepth && expression.Parts().All(part => part switch
+    private bool Travels(Expression expression) => DepthOf(expression) <= ExpressionCodec.MaxDepth
+        && expression.Parts().All(part => TravelsUntyped(part) || (Session is not null && TravelsTyped(part)));
+
+    private bool TravelsUntyped(Expression part) => part switch
     {
-        Call { Detail: null, Arguments: [Field, Literal { Value: string pattern }] } like when like.IsTypedLike =>
+        Call { IsTypedLike: true, Detail: null, Arguments: [Field, Literal { Value: string pattern }] } =>
             !pattern.Contains('\\') && PlainPattern.Of(pattern, heedsCase: true) is not null,
         Call call when IsGuard(call) => true,
-        Call call => call is { Detail: null, Function: null } && !Formulas.IsVolatile(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
-            && call.Name != KindFunctions.Part && !WordFunctions.Has(call.Name),
-        Field field => field.Slot < MostSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
+        Call { Name: KindFunctions.Part or Postgres.PgAggregates.ExactSum } => false,
+        Call call => call is { Detail: null, Function: null, Definition: null or { IsVolatile: false, IsLocal: false } },
+        Field field => field.Slot < ExpressionCodec.MaxSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
         Literal { Value: object?[] list } => Array.TrueForAll(list, ArrivesUnchanged),
         _ => part is Literal literal && ArrivesUnchanged(literal.Value),
-    });
+    };
 
-    private static bool ArrivesUnchanged(object? value) =>
-        value is null or double or bool or string or SqlDate && Equals(SqlCodec.Decode(SqlCodec.Encode(value)), value);
+    private static bool TravelsTyped(Expression part) => part switch
+    {
+        Call { Detail: null, Function: { IsVolatile: false, IsLocal: false, Signature: { } signature } } => signature.Types.All(ExpressionCodec.CanWrite),
+        Call { Detail: null, Name: Postgres.PgAggregates.ExactSum } => true,
+        Literal { Value: object?[] list } => Array.TrueForAll(list, item => IsExact(item) || ArrivesUnchanged(item)),
+        _ => part is Literal literal && IsExact(literal.Value),
+    };
+
+    private static bool IsExact(object? value) => value is Postgres.PgValue or System.Numerics.BigInteger;
+
+    private static bool ArrivesUnchanged(object? value) => !(value is double number && number == 0 && double.IsNegative(number))
+        && value is null or double or bool or string or SqlDate && Equals(SqlCodec.Decode(SqlCodec.Encode(value)), value);
 
     /// <summary>The type of a CAST is a list, so a day such as <c>DATE '2020-01-05'</c> has one.</summary>
     private static bool IsOnlyForBlocks(Expression part) =>
         part is Literal { Value: object?[] } || (part is Call call && (IsGuard(call) || call.IsTypedLike || KindFunctions.Has(call.Name)));
 
-    /// <summary>The condition by which PostgreSQL's port makes sure that a value fits its column.</summary>
-    private static bool IsGuard(Expression part) => part is Call { Function.Accepts: not null, Detail: null, Arguments: [Field] };
-
-    /// <summary>On a holder a guard leaves the values to the asker that it does not plainly accept.</summary>
-    private static Call Guard(AcceptedValues accepted, Expression column) => new(0, $"(accepts {accepted.Kinds})", [column])
-    {
-        Function = new("accepts", 1, 1, (values, _) => accepted.Has(CellFormulas.Stored(values[0])) ? true : throw HolderHost.Refusal(), TakesNull: true)
-        {
-            Accepts = accepted,
-        },
-    };
-
-    private static Intrinsic? LikeOf(string id) => id switch
-    {
-        "(~~ text text bool)" => Intrinsic.Like,
-        "(!~~ text text bool)" => Intrinsic.NotLike,
-        "(~~* text text bool)" => Intrinsic.ILike,
-        _ => null,
-    };
+    private static bool IsGuard(Expression part) => ExpressionCodec.IsGuard(part);
 
     /// <summary>A call knows only the depth with which it was written, and binding may have added to that.</summary>
     private static int DepthOf(Expression bound) => 1 + (bound is Call { Arguments: [_, ..] arguments } ? arguments.Max(DepthOf) : 0);
@@ -173,7 +180,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     /// <summary>Null: some expression cannot travel.</summary>
     public StatementPart? Written()
     {
-        if (!Expressions.All(Travels) || Array.Exists(Fields, field => field.Slot >= MostSlots)) return null;
+        if (!Expressions.All(Travels) || Array.Exists(Fields, field => field.Slot >= ExpressionCodec.MaxSlots)) return null;
         var bytes = new ArrayBufferWriter<byte>();
         var to = new StoredWriter(bytes);
         to.Double(Now);
@@ -185,73 +192,15 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
             to.Number(slot);
         }
 
-        Write(to, Filter);
-        WriteAll(to, Keys);
-        WriteAll(to, Aggregates);
-        if (IsOfPartitions) WriteAll(to, []);
-        WriteAll(to, Array.ConvertAll(Order, term => term.Value));
+        var isTyped = Session is not null && Expressions.SelectMany(each => each.Parts()).Any(part => IsOnlyForBlocks(part) || !TravelsUntyped(part));
+        var codec = new ExpressionCodec(isTyped ? Session : null);
+        codec.WriteSettings(to);
+        codec.Write(to, Filter);
+        codec.WriteAll(to, Keys);
+        codec.WriteAll(to, Aggregates);
+        if (IsOfPartitions) codec.WriteAll(to, []);
+        codec.WriteAll(to, Array.ConvertAll(Order, term => term.Value));
         foreach (var (_, direction) in Order) to.Bytes([direction.Descending ? (byte)1 : (byte)0, direction.NullsLast ? (byte)1 : (byte)0]);
-        return bytes.WrittenCount <= MostBytes ? this with { Bytes = bytes.WrittenMemory } : null;
+        return bytes.WrittenCount <= MostBytes ? this with { Bytes = bytes.WrittenMemory, IsTyped = isTyped } : null;
     }
-
-    private static void WriteAll(StoredWriter to, IReadOnlyList<Expression> expressions)
-    {
-        to.Number(expressions.Count);
-        foreach (var expression in expressions) Write(to, expression);
-    }
-
-    private static void Write(StoredWriter to, Expression? expression)
-    {
-        to.Byte(expression switch { null => OfNothing, Literal => OfLiteral, Field => OfField, _ => IsGuard(expression) ? OfGuard : OfCall });
-        switch (expression)
-        {
-            case Literal literal:
-                to.Counted(SqlCodec.Encode(literal.Value));
-                break;
-            case Field field:
-                to.Number(field.Slot);
-                to.Text(field.Name);
-                to.Text(field.Type ?? "");
-                to.Byte((byte)field.Time);
-                break;
-            case Call guard when IsGuard(guard):
-                to.Byte((byte)guard.Function!.Accepts!.Kinds);
-                Write(to, guard.Arguments[0]);
-                break;
-            case Call call:
-                to.Text(call.Name);
-                WriteAll(to, call.Arguments);
-                break;
-        }
-    }
-
-    private static Expression[] ReadAll(ref StoredReader from, int depth)
-    {
-        var expressions = new Expression[from.Count()];
-        for (var i = 0; i < expressions.Length; i++) expressions[i] = Read(ref from, depth) ?? throw Malformed();
-        return expressions;
-    }
-
-    private static Expression? Read(ref StoredReader from, int depth)
-    {
-        switch (depth > MostDepth ? throw Malformed() : from.Byte())
-        {
-            case OfNothing: return null;
-            case OfLiteral:
-                var value = from.Counted().Span;
-                ValueLength.Check(value, 1);
-                return new Literal(0, SqlCodec.Decode(value));
-            case OfField:
-                return new Field(0, 0, Slot(from.Number()), from.Text(), from.Text() is { Length: > 0 } type ? type : null) { Time = (TimeKind)from.Byte() };
-            case OfCall:
-                var call = new Call(0, from.Text(), ReadAll(ref from, depth + 1));
-                return LikeOf(call.Name) is { } like ? call with { Function = OnlyPlain with { Intrinsic = like } } : call;
-            case OfGuard: return Guard(new((PlainKinds)from.Byte()), Read(ref from, depth + 1) as Field ?? throw Malformed());
-            default: throw Malformed();
-        }
-    }
-
-    private static int Slot(int slot) => slot is >= 0 and < MostSlots ? slot : throw Malformed();
-
-    private static InvalidDataException Malformed() => new("The statement is none that this node can run.");
 }

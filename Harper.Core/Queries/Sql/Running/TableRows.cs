@@ -198,7 +198,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     {
         var start = at;
         var cell = CellCodec.Read(bytes, ref at);
-        row[slot] = cell.IsNumber || cell.Kind != CellKind.Boxed || !SqlCodec.HasBlob(cell.Box()) ? cell : WithTexts(record, bytes[start..at]);
+        row[slot] = cell.IsNumber || cell.Kind != CellKind.Boxed || !SqlCodec.HasBlob(cell.Boxed) ? cell : WithTexts(record, bytes[start..at]);
     }
 
     private Cell WithTexts(in VisibleRecord record, byte[] value)

@@ -5,8 +5,8 @@ using Harper.Core.Sql.Syntax;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>
-/// Adds to a SELECT the conditions that are true, or fail for a value that does not fit its column. Holders run these only in blocks. So a summary
-/// tests a few aggregates of each group, which the holders take from the very records that they add up.
+/// Adds to a SELECT the conditions that are true, or fail for a value that does not fit its column. Earlier releases run these only in blocks.
+/// So a summary tests a few aggregates of each group, which the holders take from the very records that they add up.
 /// </summary>
 internal sealed class GuardLowering(PgLowering statement)
 {

@@ -84,7 +84,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
     private static AcceptedValues AcceptedBy(PgColumn column)
     {
         return new(If(Sorts.Text, PlainKinds.Texts) | If(Sorts.Whole, PlainKinds.WholeNumbers) | If(Sorts.Fraction, PlainKinds.Fractions)
-            | If(Sorts.Date, PlainKinds.Dates) | If(Sorts.Truth, PlainKinds.Truths));
+            | If(Sorts.Date, PlainKinds.Dates) | If(Sorts.Truth, PlainKinds.Truths) | If(Sorts.Big, PlainKinds.BigIntegers));
 
         PlainKinds If(Sorts sort, PlainKinds kind) => column.Fits(sort) ? kind : PlainKinds.None;
     }

@@ -26,7 +26,9 @@ internal static class PgFunctionCatalog
     {
         if (Cache.TryGetValue(signature, out var function)) return function;
         function = overload is null ? Create(signature) : OfOverload(signature, overload);
-        if (function is not null && signature.Types.All(type => type.IsBuiltIn)) Remember(Cache, signature, function);
+        if (function is null) return null;
+        if (UnboxedFunctions.Find(signature) is { } unboxed) function = function with { OfCells = unboxed };
+        if (signature.Types.All(type => type.IsBuiltIn)) Remember(Cache, signature, function);
         return function;
     }
 
@@ -78,6 +80,7 @@ internal static class PgFunctionCatalog
             Intrinsic = declared.Intrinsic,
             NeverFails = declared.NeverFails,
             OfNumbers = declared.OfNumbers,
+            Specialize = StoredJsonOperators.Has(signature) ? StoredJsonOperators.Specialize : null,
         };
     }
 
@@ -88,7 +91,11 @@ internal static class PgFunctionCatalog
     {
         var type = signature.Result;
         Func<object, object?> read = declared is null ? stored => PgColumn.ReadUndeclared(stored, type) : new PgStoredValues(declared, type).Read;
-        return Unary(signature, stored => read(stored) ?? throw PgColumn.Misfit(stored, type, column)) with { Intrinsic = Intrinsic.ReadColumn };
+        return Unary(signature, stored => read(stored) ?? throw PgColumn.Misfit(stored, type, column)) with
+        {
+            Intrinsic = Intrinsic.ReadColumn,
+            OfCells = UnboxedFunctions.ReaderOf(declared),
+        };
     }
 
     private static SqlFunction Extreme(FunctionSignature signature, Func<object?, object?, object?> choose) =>

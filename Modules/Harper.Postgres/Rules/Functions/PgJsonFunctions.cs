@@ -92,7 +92,7 @@ internal static class PgJsonFunctions
         _ => null,
     });
 
-    private static bool Contains(JsonElement whole, JsonElement part, SqlRun run, bool isTop = false)
+    public static bool Contains(JsonElement whole, JsonElement part, SqlRun run, bool isTop = false)
     {
         run.Host.CheckDeadline();
         return (whole.ValueKind, part.ValueKind) switch

@@ -11,7 +11,10 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
     public static IEnumerable<PgFunction> All =>
         [.. new PgRegexFunctions(isAscii: false).Functions, .. new PgRegexFunctions(isAscii: true).Functions.Select(AsciiFunctions.AsVariant)];
 
-    private IEnumerable<PgFunction> Functions =>
+    /// <summary>A regular expression may backtrack for seconds on each row, and only the coordinator can cancel the statement.</summary>
+    private IEnumerable<PgFunction> Functions => Overloads.Select(function => function with { IsLocal = true });
+
+    private IEnumerable<PgFunction> Overloads =>
     [
         .. PgPatterns.Test("~", a => Compiled(a, "").IsMatch(a.Text(0))),
         .. PgPatterns.Test("~*", a => Compiled(a, "i").IsMatch(a.Text(0))),

@@ -22,13 +22,22 @@ internal static class StoredJson
     public static object Of(JsonElement document) => Of(document, 0) ?? Marked(document);
 
     /// <summary>The text of the jsonb.</summary>
-    public static string TextOf(object? stored) => stored switch
+    public static string TextOf(object? stored) => TextOfScalar(stored) ?? stored switch
     {
-        null => "null",
-        string text => PgJson.Quoted(text),
         object?[] items => PgJson.ArrayOf(items.Select(TextOf)),
         SqlObject members => KeptText(members) ?? PgJson.ObjectOf(members.Select(member => (member.Key, TextOf(member.Value)))),
         _ => PgJson.Normal(PgJson.Parse(Encoding.UTF8.GetString(SqlCodec.ToJson(stored).Span))),
+    };
+
+    /// <summary>Returns null unless the value is a scalar that JSON and jsonb print alike.</summary>
+    public static string? TextOfScalar(object? stored) => stored switch
+    {
+        null => "null",
+        bool truth => truth ? "true" : "false",
+        string text => PgJson.Quoted(text),
+        0d => "0",
+        double number when Math.Abs(number) is >= 1e-4 and < 1e15 => SqlValue.Text(number),
+        _ => null,
     };
 
     private static object? Of(JsonElement value, int depth) => value.ValueKind switch

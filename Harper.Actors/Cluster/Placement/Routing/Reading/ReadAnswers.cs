@@ -33,7 +33,7 @@ internal static class ReadAnswers
         // An earlier version does not look for twins.
         if (question.Topic == Tally && Twins.ArrivalsOf(routed) is { IsEmpty: false }) return default;
         if (question.Topic == Rest) return new TalliedStretch(0, default, null).Write();
-        var asked = StretchQuestion.Read(question.Body);
+        var asked = StretchQuestion.Read(question.Body, routed.Table.Database.Engine.Dialect);
         if (!asked.Among.IsEmpty && (layout.Id != question.LayoutId || (question.Topic == Stretch && routed.Keeper.IsMoving(table)))) return default;
         using var merged = asked.Merged is null ? null : await Residency.ReplicaIndexes.OpenAsync(routed.Table, view, table, asked.Walk).ConfigureAwait(false);
         if (asked.Merged is not null && merged is null) return default;

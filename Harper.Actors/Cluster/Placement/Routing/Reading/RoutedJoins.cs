@@ -40,6 +40,7 @@ internal sealed class RoutedJoins(RoutedShares?[] shares, CancellationToken canc
     /// <summary>Empty: the node cannot answer, as one of an earlier version does not.</summary>
     private async Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, SpreadTable table, JoinedPart part)
     {
+        if (part.IsTyped && !table.Holders.EvaluatesTyped(node)) return default;
         part = part with
         {
             Tables = [.. part.Tables.Zip(shares, (each, share) => each with { AtLeast = share?.Reader.WithOwnWrites(node) ?? each.AtLeast })],

@@ -108,6 +108,13 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         EarlierRecords? earlier, CancellationToken cancellation)
         where T : class
     {
+        // A node of an earlier release may have returned since the statement was planned. The coordinator tests each record again.
+        if (question.Statement is { IsTyped: true } && !routed.Table.Holders.EvaluatesTyped(node))
+        {
+            if (topic != ReadAnswers.Stretch) return (null, null, "it runs an earlier version");
+            question = question with { Statement = null };
+        }
+
         // Where holders answer for themselves, they must have this node's writes. Otherwise its passing rows stand in.
         var atLeast = question.Among.IsEmpty ? AtLeast : WithOwnWrites(node);
         topic = ReadAnswers.TopicOf(topic, question);

@@ -98,6 +98,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
 
     private async Task<SharePage?> AskAsync(NodeName node, ShareQuestion question)
     {
+        if (question.Statement.IsTyped && !_routed.Table.Holders.EvaluatesTyped(node)) return null;
         var atLeast = reader.WithOwnWrites(node) ?? ImmutableDictionary<NodeName, double>.Empty;
         if (node == _routed.Self)
         {

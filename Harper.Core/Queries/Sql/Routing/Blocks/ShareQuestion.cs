@@ -36,10 +36,11 @@ internal sealed record ShareQuestion(StatementPart Statement)
     public SoughtKeys? Sought { get; init; }
 
     /// <exception cref="InvalidDataException">The bytes are no such question.</exception>
-    public static ShareQuestion Read(ReadOnlyMemory<byte> bytes)
+    public static ShareQuestion Read(ReadOnlyMemory<byte> bytes, Constraints.IExpressionDialect? dialect = null)
     {
         var from = new StoredReader(bytes);
-        var (statement, first, end) = (StatementPart.Read(from.Counted()), from.Counted().ToArray(), from.Byte() == 0 ? null : from.Counted().ToArray());
+        var statement = StatementPart.Read(from.Counted(), dialect);
+        var (first, end) = (from.Counted().ToArray(), from.Byte() == 0 ? null : from.Counted().ToArray());
         var (isTally, limit, among, sent) = (from.Byte() != 0, from.Number(), from.Numbers(), from.Numbers());
         var sieves = new (int Slot, KeyFilter Keys)[from.Count()];
         for (var i = 0; i < sieves.Length; i++) sieves[i] = (from.Number(), KeyFilter.Read(from.Counted()));

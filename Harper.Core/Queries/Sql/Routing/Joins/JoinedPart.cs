@@ -35,15 +35,20 @@ internal sealed record JoinedPart(StatementPart Statement, JoinedTable[] Tables,
     /// <summary>What the groups of the holders are merged by.</summary>
     public StatementPart Groups => Statement with { Fields = Array.FindAll(Statement.Fields, each => Shown.Contains(each.Slot)) };
 
+    /// <inheritdoc cref="StatementPart.IsTyped"/>
+    public bool IsTyped => Statement.IsTyped || Array.Exists(Tables, table => table.On.IsTyped);
+
+    public ISqlSession? Session => Statement.Session ?? Array.Find(Tables, table => table.On.Session is not null)?.On.Session;
+
     /// <exception cref="InvalidDataException">The bytes are no such part.</exception>
-    public static JoinedPart Read(ReadOnlyMemory<byte> bytes)
+    public static JoinedPart Read(ReadOnlyMemory<byte> bytes, Constraints.IExpressionDialect? dialect = null)
     {
         var from = new StoredReader(bytes);
-        var (statement, leader, shown, among) = (StatementPart.Read(from.Counted()), from.Number(), from.Numbers(), from.Numbers());
+        var (statement, leader, shown, among) = (StatementPart.Read(from.Counted(), dialect), from.Number(), from.Numbers(), from.Numbers());
         var tables = new JoinedTable[from.Count()];
         for (var i = 0; i < tables.Length; i++)
         {
-            var table = new JoinedTable(new TableName(from.Text()), (JoinKind)from.Byte(), from.Numbers(), StatementPart.Read(from.Counted()));
+            var table = new JoinedTable(new TableName(from.Text()), (JoinKind)from.Byte(), from.Numbers(), StatementPart.Read(from.Counted(), dialect));
             var (layout, digest, atLeast) = (Whole(ref from), Whole(ref from), table.AtLeast);
             for (var left = from.Count(); left > 0; left--) atLeast = atLeast.SetItem(new NodeName(from.Text()), from.Double());
             tables[i] = table with { Layout = layout, Digest = digest, AtLeast = atLeast };

@@ -50,7 +50,8 @@ internal sealed record ReplicaJoin(BoundTable[] Tables, JoinedPart Part, SqlRun 
         if (!Array.TrueForAll(groups.Aggregates, each => PartialGroups.CanMerge(each.Call!))) return null;
         var tables = Array.ConvertAll(select.Binder.Tables, Copy);
         var reading = new StatementPart(
-            [.. tables.SelectMany(table => table.Slots).Select(slot => (slot.Key, slot.Value))], null, run.Host.Now.ToUnixTimeMilliseconds());
+            [.. tables.SelectMany(table => table.Slots).Select(slot => (slot.Key, slot.Value))], null, run.Host.Now.ToUnixTimeMilliseconds())
+        { Session = StatementPart.SessionFor(tables[leader], run) };
         var joined = Array.ConvertAll(tables, table => (reading with { Filter = table.On }).Written() is not { } on ? null
             : new JoinedTable(table.Source.Table, table.Source.Join, [.. table.Slots.Values], on)
             {

@@ -18,7 +18,7 @@ internal static class ShareJoin
     /// <exception cref="Operations.OperationError">Only the asker can judge some row, or name the statement that fails.</exception>
     public static async Task<ReadOnlyMemory<byte>?> RunAsync(JoinedPart part, DatabaseName database, ISqlHost host)
     {
-        var (run, statement) = (new SqlRun(host, new SqlText(""), 0) { ReadsOwnShares = true }, part.Statement);
+        var (run, statement) = (new SqlRun(host, new SqlText(""), 0) { ReadsOwnShares = true, Session = part.Session }, part.Statement);
         var owners = part.Tables.Index().SelectMany(table => table.Item.Slots.Select(slot => (slot, table.Index))).ToDictionary();
         var tables = Array.ConvertAll(part.Tables, Bind);
         foreach (var (table, sent) in tables.Zip(part.Tables))

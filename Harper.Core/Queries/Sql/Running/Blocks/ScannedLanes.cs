@@ -37,7 +37,7 @@ internal sealed class ScannedLanes(BlockColumn[] columns, int[] slots, Func<byte
     {
         var at = column.StartOf(row);
         var cell = CellCodec.Read(column.Values, ref at);
-        if (cell.IsText || cell.Kind != CellKind.Boxed || withTexts is null || !SqlCodec.HasBlob(cell.Box())) return cell;
+        if (cell.IsText || cell.Kind != CellKind.Boxed || withTexts is null || !SqlCodec.HasBlob(cell.Boxed)) return cell;
         block.NeedRun().Host.CheckDeadline();
         return withTexts(column[row].ToArray());
     }
