@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Globalization;
-using System.Numerics;
 using Harper.Core.Values;
 
 namespace Harper.Core.Schema;
@@ -9,13 +7,7 @@ namespace Harper.Core.Schema;
 internal static class ColumnOrder
 {
     /// <summary>For a type that <see cref="ColumnType.IsRanked"/>: a text that is equal and ordered as the value is. Null: it is no such value.</summary>
-    public static string? RankOf(this ColumnType type, string? text) => text is null ? null : type.Family switch
-    {
-        TypeFamily.Numeric => DecimalText.Parse(text)?.Rank,
-        TypeFamily.Interval => IntervalText.Parse(text) is { } span ? new DecimalText((BigInteger)span.Length, 0).Rank : null,
-        TypeFamily.Inet => InetText.Parse(text)?.Rank,
-        _ => type.Labels.IndexOf(text) is >= 0 and var place ? place.ToString("D6", CultureInfo.InvariantCulture) : null,
-    };
+    public static string? RankOf(this ColumnType type, string? text) => text is null ? null : type.Descriptor.RankOf(type, text);
 
     /// <summary>An encoded value with ranks in place of the value or of its elements. What has no rank becomes null.</summary>
     public static byte[] Ranked(this ColumnType type, ReadOnlySpan<byte> value)
@@ -43,7 +35,7 @@ internal static class ColumnOrder
         if (type.HasKeyOrder || stored.IsEmpty || new ValueReader(stored).Kind is ValueKind.Null or ValueKind.Undefined) return stored;
 
         // The rank of a label changes when another one is added before it.
-        if (type.HasOneForm && type.Family is TypeFamily.Enum or TypeFamily.Inet) return stored;
+        if (type.HasOneForm && type.Descriptor.Entry.Form == Sql.Postgres.PgForm.Ranked) return stored;
         if (type.IsRanked && type.Family != TypeFamily.Enum) stored = type.Ranked(stored);
         if (type is { IsRanked: true, IsArray: false }) return stored;
         if (type.Family == TypeFamily.Jsonb) stored = JsonbEquality.KeyOfStored(stored);
@@ -56,12 +48,5 @@ internal static class ColumnOrder
     /// For a type that <see cref="ColumnType.IsRanked"/>: the least and the greatest stored text between which all values lie that equal this one, so that an
     /// index finds them. So 1.5 lies from "1.5" to "1.50~", also if an earlier version has written it without its scale. Null: anywhere.
     /// </summary>
-    public static (string Least, string Most)? RangeOfEquals(this ColumnType type, string text)
-    {
-        if (type.Family == TypeFamily.Enum) return (text, text);
-        if (type.Family == TypeFamily.Inet) return InetText.Parse(text)?.ToString() is { } address ? (address, address) : null;
-        if (type.Family != TypeFamily.Numeric || DecimalText.Parse(text) is not { } number) return null;
-        var shortest = number.Scale == 0 ? number.ToString() : number.ToString().TrimEnd('0').TrimEnd('.');
-        return (shortest, shortest + (shortest.Contains('.', StringComparison.Ordinal) ? "0~" : ".0~"));
-    }
+    public static (string Least, string Most)? RangeOfEquals(this ColumnType type, string text) => type.Descriptor.RangeOfEquals(type, text);
 }

@@ -5,13 +5,6 @@ using System.Text.Json.Nodes;
 
 namespace Harper.Core.Schema;
 
-/// <summary>A type of SQL without its modifiers. The names are stored.</summary>
-internal enum TypeFamily : byte
-{
-    Boolean, SmallInt, Integer, BigInt, Real, Double, Numeric, Text, Varchar, Char, Uuid,
-    Date, Time, Timestamp, TimestampTz, Interval, Json, Jsonb, Bytea, Inet, Enum,
-}
-
 /// <summary>
 /// The type of a column, such as <c>varchar(30)</c> or <c>numeric(10,2)[]</c>. It narrows one of the types that every release and every original knows, its
 /// <see cref="PlainType"/>, and its values are plain values of that type. So a node that knows nothing of it still reads them rightly (ADR 29).
@@ -20,9 +13,6 @@ internal sealed record ColumnType(TypeFamily Family)
 {
     /// <summary>A float gives back every decimal of so many digits.</summary>
     public const int FloatDigits = 15;
-
-    /// <summary>A whole number of so many digits still has a place in an index.</summary>
-    private const int WholeDigits = 290;
 
     /// <summary>The most characters of a text, the digits of a number, or the digits after the seconds of a time; null: none was declared.</summary>
     public int? Size { get; init; }
@@ -37,39 +27,28 @@ internal sealed record ColumnType(TypeFamily Family)
     /// <summary>Of an enum, in their order.</summary>
     public ImmutableArray<string> Labels { get; init; } = [];
 
+    public TypeDescriptor Descriptor => TypeDescriptors.Of(Family);
+
     /// <summary>Itself, or the type of its elements.</summary>
     public ColumnType Element => IsArray ? this with { IsArray = false } : this;
 
     /// <summary>The type of the attribute that holds its values, or of that attribute's elements.</summary>
-    public string PlainType => Family switch
-    {
-        TypeFamily.Boolean => "Boolean",
-        TypeFamily.SmallInt or TypeFamily.Integer => "Int",
-        TypeFamily.Real or TypeFamily.Double => "Float",
-        TypeFamily.Numeric when Size <= FloatDigits && Scale is >= 0 and <= FloatDigits => "Float",
-        TypeFamily.Numeric when Size <= WholeDigits && Scale == 0 => "BigInt",
-        TypeFamily.BigInt => "BigInt",
-        TypeFamily.Bytea => "Bytes",
-        TypeFamily.Jsonb => "Any",
-        _ => "String",
-    };
+    public string PlainType => Descriptor.PlainType(this);
 
     /// <summary>It refuses or changes some values of its plain type.</summary>
-    public bool Narrows => Family is not (TypeFamily.Boolean or TypeFamily.Integer or TypeFamily.Double or TypeFamily.Text or TypeFamily.Bytea
-        or TypeFamily.Jsonb) && this is not { Family: TypeFamily.Varchar, Size: null };
+    public bool Narrows => Descriptor.Narrows(this);
 
     /// <summary>Its values are texts that do not have its order, such as "9.50" and "10.00". They are compared by <see cref="ColumnOrder.RankOf"/>.</summary>
-    public bool IsRanked => Family is TypeFamily.Interval or TypeFamily.Inet or TypeFamily.Enum || (Family == TypeFamily.Numeric && PlainType == "String");
+    public bool IsRanked => Descriptor.IsRanked(this);
 
     /// <summary>Equal values are stored alike. That is not so for 1.5 and 1.50 without a scale, or for a day and 24 hours.</summary>
-    public bool HasOneForm => !IsArray && Family is not (TypeFamily.Interval or TypeFamily.Json or TypeFamily.Jsonb)
-        && this is not { Family: TypeFamily.Numeric, Size: null };
+    public bool HasOneForm => !IsArray && Descriptor.HasOneForm(this);
 
     /// <summary>Keys and indexes have its values, and in its order.</summary>
-    public bool HasKeyOrder => HasOneForm && !IsRanked && Family != TypeFamily.Bytea;
+    public bool HasKeyOrder => !IsArray && Descriptor.HasKeyOrder(this);
 
     /// <summary>Its values are numbers or short texts, which an index holds whole. So the index gives all rows in their order.</summary>
-    public bool IsSortedByIndex => HasKeyOrder && Family is not (TypeFamily.Text or TypeFamily.Varchar or TypeFamily.Char or TypeFamily.Boolean);
+    public bool IsSortedByIndex => HasKeyOrder && Descriptor.FitsIndex;
 
     /// <summary>A column of this type can be the key of its table. Any other primary key needs a hidden one.</summary>
     public bool CanBeKey => HasKeyOrder && Family != TypeFamily.Boolean;
@@ -78,7 +57,7 @@ internal sealed record ColumnType(TypeFamily Family)
     public string Spelling => (Family == TypeFamily.Enum ? "enum" + new JsonArray([.. Labels.Prepend(EnumName).Select(one => (JsonNode)one)]).ToJsonString()
         : Family.ToString().ToLowerInvariant() + Modifiers) + Brackets;
 
-    private string Modifiers => Size is not { } size ? ""
+    public string Modifiers => Size is not { } size ? ""
         : Family == TypeFamily.Numeric ? string.Create(CultureInfo.InvariantCulture, $"({size},{Scale})")
         : string.Create(CultureInfo.InvariantCulture, $"({size})");
 
@@ -112,17 +91,7 @@ internal sealed record ColumnType(TypeFamily Family)
     public override int GetHashCode() => HashCode.Combine(Family, Size, Scale, IsArray, EnumName);
 
     /// <summary>As PostgreSQL names it.</summary>
-    public override string ToString() => Family switch
-    {
-        TypeFamily.Double => "double precision",
-        TypeFamily.Varchar => "character varying" + Modifiers,
-        TypeFamily.Char => Size is null ? "bpchar" : "character" + Modifiers,
-        TypeFamily.Time => $"time{Modifiers} without time zone",
-        TypeFamily.Timestamp => $"timestamp{Modifiers} without time zone",
-        TypeFamily.TimestampTz => $"timestamp{Modifiers} with time zone",
-        TypeFamily.Enum => EnumName,
-        _ => Family.ToString().ToLowerInvariant() + Modifiers,
-    } + Brackets;
+    public override string ToString() => Descriptor.NameOf(this) + Brackets;
 
     private static ColumnType? ParseElement(string spelling)
     {

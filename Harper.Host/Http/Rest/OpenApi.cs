@@ -138,21 +138,7 @@ internal static class OpenApi
 
     private static void Narrow(JsonObject schema, ColumnType column)
     {
-        var format = column.Family switch
-        {
-            TypeFamily.SmallInt => "int16",
-            TypeFamily.BigInt => "int64",
-            TypeFamily.Real => "float",
-            TypeFamily.Numeric => "decimal",
-            TypeFamily.Uuid => "uuid",
-            TypeFamily.Date => "date",
-            TypeFamily.Time => "time-local",
-            TypeFamily.Timestamp => "date-time-local",
-            TypeFamily.TimestampTz => "date-time",
-            TypeFamily.Interval => "duration",
-            _ => null,
-        };
-        if (format is not null) schema["format"] = format;
+        if (column.Descriptor.OpenApiFormat is { } format) schema["format"] = format;
         if (column is { Family: TypeFamily.Varchar or TypeFamily.Char, Size: { } most }) schema["maxLength"] = most;
         if (column.Family == TypeFamily.Enum) schema["enum"] = new JsonArray([.. column.Labels.Select(label => (JsonNode)label)]);
     }

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Harper.Core.Schema;
 using static Harper.Core.Sql.Postgres.TimeUnits;
 
 namespace Harper.Core.Sql.Postgres;
@@ -6,6 +7,11 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>A length of time. Months and days are kept apart, since their lengths depend on where they begin.</summary>
 internal sealed class PgInterval(int months, int days, long micros) : PgValue
 {
+    public PgInterval(IntervalText stored) : this(stored.Months, stored.Days, stored.Micros) { }
+
+    /// <summary>The same value as columns store and compare it.</summary>
+    public IntervalText Stored => new(months, days, micros);
+
     public int Months => months;
 
     public int Days => days;
@@ -13,7 +19,7 @@ internal sealed class PgInterval(int months, int days, long micros) : PgValue
     public long Micros => micros;
 
     /// <summary>In microseconds, with months of 30 days.</summary>
-    public Int128 Length => ((Int128)((30L * months) + days) * Day) + micros;
+    public Int128 Length => Stored.Length;
 
     protected override object?[] Parts => [(double)months, (double)days, new BigInteger(micros)];
 

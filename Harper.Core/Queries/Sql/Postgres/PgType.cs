@@ -5,34 +5,6 @@ using Harper.Core.Sql.Functions;
 
 namespace Harper.Core.Sql.Postgres;
 
-/// <summary>How the engine holds the values of a type.</summary>
-internal enum PgForm : byte
-{
-    Truth,
-
-    /// <summary>A double, or a BigInteger beyond 2^53.</summary>
-    Whole,
-    Float,
-    Numeric,
-    Text,
-
-    /// <summary>A text of hexadecimal digits, which has the order of its bytes.</summary>
-    Bytes,
-    Uuid,
-
-    /// <summary>The text of the document.</summary>
-    Json,
-
-    /// <summary>Milliseconds since 1970, or since midnight, as a date, a double with microseconds, or a <see cref="PgFarTime"/>.</summary>
-    Time,
-    Interval,
-
-    /// <summary>A <see cref="PgRankedText"/>.</summary>
-    Ranked,
-    List,
-    Record,
-}
-
 /// <summary>A type of PostgreSQL.</summary>
 internal sealed class PgType
 {
@@ -41,39 +13,43 @@ internal sealed class PgType
     private static readonly Dictionary<string, PgType> ByName = [];
     private static readonly Dictionary<long, PgType> ByOid = [];
 
-    public static readonly PgType Bool = Add(16, 1000, "bool", "boolean", 1, 'B', PgForm.Truth);
-    public static readonly PgType Bytea = Add(17, 1001, "bytea", null, -1, 'U', PgForm.Bytes);
+    public static readonly PgType Bool = Add(TypeFamily.Boolean);
+    public static readonly PgType Bytea = Add(TypeFamily.Bytea);
     public static readonly PgType Letter = Add(18, 1002, "char", "\"char\"", 1, 'S', PgForm.Text);
     public static readonly PgType Identifier = Add(19, 1003, "name", null, 64, 'S', PgForm.Text);
-    public static readonly PgType Int8 = Add(20, 1016, "int8", "bigint", 8, 'N', PgForm.Whole);
-    public static readonly PgType Int2 = Add(21, 1005, "int2", "smallint", 2, 'N', PgForm.Whole);
-    public static readonly PgType Int4 = Add(23, 1007, "int4", "integer", 4, 'N', PgForm.Whole);
+    public static readonly PgType Int8 = Add(TypeFamily.BigInt);
+    public static readonly PgType Int2 = Add(TypeFamily.SmallInt);
+    public static readonly PgType Int4 = Add(TypeFamily.Integer);
     public static readonly PgType Regproc = Add(24, 1008, "regproc", null, 4, 'N', PgForm.Whole);
-    public static readonly PgType Text = Add(25, 1009, "text", null, -1, 'S', PgForm.Text);
+    public static readonly PgType Text = Add(TypeFamily.Text);
     public static readonly PgType ObjectId = Add(26, 1028, "oid", null, 4, 'N', PgForm.Whole);
-    public static readonly PgType Json = Add(114, 199, "json", null, -1, 'U', PgForm.Json);
-    public static readonly PgType Float4 = Add(700, 1021, "float4", "real", 4, 'N', PgForm.Float);
-    public static readonly PgType Float8 = Add(701, 1022, "float8", "double precision", 8, 'N', PgForm.Float);
+    public static readonly PgType Json = Add(TypeFamily.Json);
+    public static readonly PgType Float4 = Add(TypeFamily.Real);
+    public static readonly PgType Float8 = Add(TypeFamily.Double);
     public static readonly PgType Unknown = Add(705, 0, "unknown", null, -2, 'X', PgForm.Text);
-    public static readonly PgType Inet = Add(869, 1041, "inet", null, -1, 'I', PgForm.Ranked, new ColumnType(TypeFamily.Inet));
-    public static readonly PgType Bpchar = Add(1042, 1014, "bpchar", "character", -1, 'S', PgForm.Text);
-    public static readonly PgType Varchar = Add(1043, 1015, "varchar", "character varying", -1, 'S', PgForm.Text);
-    public static readonly PgType Date = Add(1082, 1182, "date", null, 4, 'D', PgForm.Time);
-    public static readonly PgType Time = Add(1083, 1183, "time", "time without time zone", 8, 'D', PgForm.Time);
-    public static readonly PgType Timestamp = Add(1114, 1115, "timestamp", "timestamp without time zone", 8, 'D', PgForm.Time);
-    public static readonly PgType Timestamptz = Add(1184, 1185, "timestamptz", "timestamp with time zone", 8, 'D', PgForm.Time);
-    public static readonly PgType Interval = Add(1186, 1187, "interval", null, 16, 'T', PgForm.Interval);
-    public static readonly PgType Numeric = Add(1700, 1231, "numeric", null, -1, 'N', PgForm.Numeric);
+    public static readonly PgType Inet = Add(TypeFamily.Inet);
+    public static readonly PgType Bpchar = Add(TypeFamily.Char);
+    public static readonly PgType Varchar = Add(TypeFamily.Varchar);
+    public static readonly PgType Date = Add(TypeFamily.Date);
+    public static readonly PgType Time = Add(TypeFamily.Time);
+    public static readonly PgType Timestamp = Add(TypeFamily.Timestamp);
+    public static readonly PgType Timestamptz = Add(TypeFamily.TimestampTz);
+    public static readonly PgType Interval = Add(TypeFamily.Interval);
+    public static readonly PgType Numeric = Add(TypeFamily.Numeric);
     public static readonly PgType Regprocedure = Add(2202, 2207, "regprocedure", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Regclass = Add(2205, 2210, "regclass", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Regtype = Add(2206, 2211, "regtype", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Record = Add(2249, 2287, "record", null, -1, 'P', PgForm.Record);
     public static readonly PgType Void = Add(2278, 0, "void", null, 4, 'P', PgForm.Text);
-    public static readonly PgType Uuid = Add(2950, 2951, "uuid", null, 16, 'U', PgForm.Uuid);
-    public static readonly PgType Jsonb = Add(3802, 3807, "jsonb", null, -1, 'U', PgForm.Json);
+    public static readonly PgType Uuid = Add(TypeFamily.Uuid);
+    public static readonly PgType Jsonb = Add(TypeFamily.Jsonb);
     public static readonly PgType Regnamespace = Add(4089, 4090, "regnamespace", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Int2Vector = Listed(new(22, "int2vector", null, -1, 'A', PgForm.List) { Element = Int2, First = 0 });
     public static readonly PgType OidVector = Listed(new(30, "oidvector", null, -1, 'A', PgForm.List) { Element = ObjectId, First = 0 });
+
+    /// <summary>Includes the registered types that have no field above. Enums have no entry.</summary>
+    private static readonly PgType?[] ByFamily = System.Array.ConvertAll(Enum.GetValues<TypeFamily>(), family =>
+        family == TypeFamily.Enum ? null : Find(TypeDescriptors.Of(family).Entry.Oid) ?? Add(family));
 
     private readonly string _title;
 
@@ -117,8 +93,11 @@ internal sealed class PgType
 
     public (string Name, PgType Type)[] Fields { get; private init; } = [];
 
+    /// <summary>The same type for a column, without modifiers. Null for an array, and for a type that only expressions have.</summary>
+    public ColumnType? Column { get; private init; }
+
     /// <summary>Of an enum or an address: the type of a column that knows its values and their order.</summary>
-    public ColumnType? Ranking { get; private init; }
+    public ColumnType? Ranking => Form == PgForm.Ranked ? Column : null;
 
     /// <summary>The name of a type that the parser does not know, with its schema if that was written; null: the type is known.</summary>
     public string[]? Path { get; private init; }
@@ -143,6 +122,8 @@ internal sealed class PgType
 
     public static PgType? Find(long oid) => ByOid.GetValueOrDefault(oid);
 
+    public static PgType Of(TypeFamily family) => ByFamily[(int)family]!;
+
     public static PgType RecordOf(params (string Name, PgType Type)[] fields) =>
         new PgType(Record.Oid, Record.Name, null, -1, 'P', PgForm.Record)
         {
@@ -151,7 +132,7 @@ internal sealed class PgType
         }.WithArray(Record.Array.Oid);
 
     public static PgType EnumOf(ColumnType labels, string title, int oid, int arrayOid) =>
-        new PgType(oid, labels.EnumName, title, 4, 'E', PgForm.Ranked) { Ranking = labels }.WithArray(arrayOid);
+        new PgType(oid, labels.EnumName, title, 4, 'E', PgForm.Ranked) { Column = labels }.WithArray(arrayOid);
 
     /// <summary>Stands for a type until the catalog is asked for it.</summary>
     public static PgType Named(string[] path) => new PgType(0, path[^1], null, -1, 'X', PgForm.Text) { Path = path }.WithArray(0);
@@ -170,9 +151,15 @@ internal sealed class PgType
 
     public override string ToString() => _title;
 
-    private static PgType Add(int oid, int array, string name, string? title, short length, char category, PgForm form, ColumnType? ranking = null)
+    private static PgType Add(TypeFamily family)
     {
-        var type = Listed(new PgType(oid, name, title, length, category, form) { Ranking = ranking });
+        var (oid, array, name, title, length, category, form) = TypeDescriptors.Of(family).Entry;
+        return Add(oid, array, name, title, length, category, form, new ColumnType(family));
+    }
+
+    private static PgType Add(int oid, int array, string name, string? title, short length, char category, PgForm form, ColumnType? column = null)
+    {
+        var type = Listed(new PgType(oid, name, title, length, category, form) { Column = column });
         if (array != 0) Listed(type.WithArray(array).Array);
         return type;
     }

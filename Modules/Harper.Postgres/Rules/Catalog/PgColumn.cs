@@ -124,8 +124,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         (PgForm.Json, _) => PgJson.Normal(PgJson.Parse(Encoding.UTF8.GetString(SqlCodec.ToJson(stored).Span))),
         (PgForm.Numeric, BigInteger whole) => PgNumeric.Of(whole),
         (PgForm.Numeric, double) => PgNumeric.Parse(PgValue.Text(stored)),
-        (PgForm.Bytes, SqlOpaque bytes) when ValueSample.SortOf(bytes.Encoded) == Sorts.Bytes =>
-            Convert.ToHexStringLower(new ValueReader(bytes.Encoded).ReadBinary()),
+        (PgForm.Bytes, _) => ByteaCodec.Decode(stored),
         (PgForm.Whole, double number) when double.IsInteger(number) => stored,
         (PgForm.Float, double or BigInteger) => PgValue.Float(stored),
         (PgForm.Truth, bool) or (PgForm.Whole, BigInteger) or (PgForm.Time, SqlDate or double) => stored,
@@ -141,7 +140,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         PgForm.Time when type != PgType.Time => new SqlDate(PgTime.Floor(PgTime.Of(value) + 500, 1000) / 1000),
         PgForm.Numeric when attribute.Type == "BigInt" => ((PgNumeric)value).Trimmed() is { Scale: 0 } whole && whole.Digits.GetBitLength() < 990
             ? SqlValue.Whole(whole.Digits) : throw PgError.Of("22000", $"\"{Name}\" holds whole numbers of fewer than 298 digits"),
-        PgForm.Bytes => PgStoredValues.Binary((string)value),
+        PgForm.Bytes => ByteaCodec.Encode((string)value),
         _ => SqlCodec.Parsed(PgJson.Of(value, type, context)) ?? (value is "null" ? null : throw PgError.Of("22000", $"\"{Name}\" cannot store this value")),
     };
 

@@ -1,4 +1,3 @@
-using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
@@ -17,7 +16,7 @@ internal sealed class BoundConstants(PgContext context)
         if (element == PgType.Timestamptz || (element.Form == PgForm.Time && !PgTime.IsIso(written)))
             _constants.Add((at, written, PgText.Of(value, type, context)));
         else if (value is PgInterval span && IntervalStyles.DependsOnStyle(written))
-            _constants.Add((at, written, new IntervalText(span.Months, span.Days, span.Micros).ToString()));
+            _constants.Add((at, written, span.Stored.ToString()));
     }
 
     /// <param name="offset">The position of the expression in its statement.</param>

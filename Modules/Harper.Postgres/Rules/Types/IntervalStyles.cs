@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.TimeUnits;
 
@@ -16,7 +15,7 @@ internal static partial class IntervalStyles
 
     public static string Text(PgInterval span, PgSettings settings) => settings["IntervalStyle"] switch
     {
-        Iso => new IntervalText(span.Months, span.Days, span.Micros).ToString(),
+        Iso => span.Stored.ToString(),
         Standard => InStandard(span),
         Verbose => InVerbose(span),
         _ => span.ToString(),
@@ -33,7 +32,7 @@ internal static partial class IntervalStyles
     /// <summary>Whether <see cref="Parse"/> may give another value under another style.</summary>
     public static bool DependsOnStyle(string text) => LoneMinus().IsMatch(text);
 
-    private static decimal[] FieldsOf(PgInterval span) => new IntervalText(span.Months, span.Days, span.Micros).Fields;
+    private static decimal[] FieldsOf(PgInterval span) => span.Stored.Fields;
 
     private static string Digits(decimal count) => count.ToString("0.######", CultureInfo.InvariantCulture);
 

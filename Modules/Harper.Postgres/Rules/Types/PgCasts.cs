@@ -72,7 +72,7 @@ internal static class PgCasts
     {
         _ when from == to => null,
         (PgForm.Text, PgForm.Text) when from == Bpchar && to != Letter => (value, _) => PgValue.Text(value).TrimEnd(' '),
-        (PgForm.Ranked, PgForm.Text) when from == Inet => (value, _) => InetText.Parse(PgValue.Text(value))!.WithPrefix,
+        (PgForm.Ranked, PgForm.Text) when to != Letter => (value, _) => from.Column!.Descriptor.CastToText(PgValue.Text(value)),
         (PgForm.Text or PgForm.Uuid or PgForm.Json, PgForm.Text) when to != Letter => null,
         (PgForm.Truth, PgForm.Text) => (value, _) => value is true ? "true" : "false",
         (PgForm.List, PgForm.List) => Conversion(from.Element!, to.Element!) is not { } each ? null
@@ -114,7 +114,7 @@ internal static class PgCasts
         long Rounded(long micros) => TimeText.Rounded(micros, size, sized.Family);
 
         string Cut(object value) => place == CastPlace.Explicit ? PgTextFunctions.Part(PgValue.Text(value), 0, size)
-            : ColumnValues.Within(PgValue.Text(value), size) ?? throw PgError.Of("22001", $"value too long for type {sized}");
+            : TextDescriptor.Within(PgValue.Text(value), size) ?? throw PgError.Of("22001", $"value too long for type {sized}");
     }
 
     /// <summary>With blanks up to so many characters.</summary>

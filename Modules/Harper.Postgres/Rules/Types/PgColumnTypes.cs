@@ -9,32 +9,6 @@ internal static class PgColumnTypes
 {
     private const int MaxLength = 10_485_760, MaxTimeDigits = 6, MaxKeptEnums = 10_000;
 
-    private static readonly FrozenDictionary<TypeFamily, PgType> Types = new Dictionary<TypeFamily, PgType>
-    {
-        [TypeFamily.Boolean] = PgType.Bool,
-        [TypeFamily.SmallInt] = PgType.Int2,
-        [TypeFamily.Integer] = PgType.Int4,
-        [TypeFamily.BigInt] = PgType.Int8,
-        [TypeFamily.Real] = PgType.Float4,
-        [TypeFamily.Double] = PgType.Float8,
-        [TypeFamily.Numeric] = PgType.Numeric,
-        [TypeFamily.Text] = PgType.Text,
-        [TypeFamily.Varchar] = PgType.Varchar,
-        [TypeFamily.Char] = PgType.Bpchar,
-        [TypeFamily.Uuid] = PgType.Uuid,
-        [TypeFamily.Date] = PgType.Date,
-        [TypeFamily.Time] = PgType.Time,
-        [TypeFamily.Timestamp] = PgType.Timestamp,
-        [TypeFamily.TimestampTz] = PgType.Timestamptz,
-        [TypeFamily.Interval] = PgType.Interval,
-        [TypeFamily.Json] = PgType.Json,
-        [TypeFamily.Jsonb] = PgType.Jsonb,
-        [TypeFamily.Bytea] = PgType.Bytea,
-        [TypeFamily.Inet] = PgType.Inet,
-    }.ToFrozenDictionary();
-
-    private static readonly FrozenDictionary<PgType, TypeFamily> Families = Types.ToFrozenDictionary(pair => pair.Value, pair => pair.Key);
-
     /// <summary>Types are compared by their instances, so each enum has one.</summary>
     private static readonly ConcurrentDictionary<(string Schema, ColumnType Enum), PgType> Enums = [];
 
@@ -51,8 +25,7 @@ internal static class PgColumnTypes
     public static ColumnType Of(PgType type, int[]? sizes = null, int? at = null)
     {
         if (type is { Element: { } element, First: 1 }) return Of(element, sizes, at) with { IsArray = true };
-        var column = type.Ranking ?? (Families.TryGetValue(type, out var family) ? new ColumnType(family)
-            : type == PgType.Unknown || type == PgType.Identifier ? new ColumnType(TypeFamily.Text)
+        var column = type.Column ?? (type == PgType.Unknown || type == PgType.Identifier ? new ColumnType(TypeFamily.Text)
             : throw PgError.NotServed($"a column of type {type}", at: at));
         return Sized(column, sizes ?? [], at);
     }
@@ -60,7 +33,7 @@ internal static class PgColumnTypes
     /// <param name="schema">That of an enum.</param>
     public static PgType TypeOf(ColumnType column, string schema)
     {
-        var element = column.Family == TypeFamily.Enum ? EnumOf(column.Element, schema) : Types[column.Family];
+        var element = column.Family == TypeFamily.Enum ? EnumOf(column.Element, schema) : PgType.Of(column.Family);
         return column.IsArray ? element.Array : element;
     }
 

@@ -1,8 +1,32 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
+using Harper.Core.Sql.Postgres;
 
 namespace Harper.Core.Schema;
+
+internal sealed class InetDescriptor() : TypeDescriptor(TypeFamily.Inet, new(869, 1041, "inet", null, -1, 'I', PgForm.Ranked))
+{
+    private const byte Version4 = 2, Version6 = 3;
+
+    public override string Wanted(ColumnType type) => "an IP address";
+
+    public override string? Normalize(ColumnType type, string text) => InetText.Parse(text)?.ToString();
+
+    public override string? RankOf(ColumnType type, string text) => InetText.Parse(text)?.Rank;
+
+    public override string CastToText(string stored) => InetText.Parse(stored)!.WithPrefix;
+
+    public override byte[] Send(string stored)
+    {
+        var (address, prefix) = InetText.Parse(stored)!;
+        return [address.Length == 4 ? Version4 : Version6, (byte)prefix, 0, (byte)address.Length, .. address];
+    }
+
+    public override string? Receive(ReadOnlySpan<byte> bytes) =>
+        bytes is [_, var prefix, _, (4 or 16) and var length, .. var address] && address.Length == length
+            ? new InetText(address.ToArray(), prefix).WithPrefix : null;
+}
 
 /// <summary>The address of a host with the length of its network's prefix, as a column stores it: <c>10.0.0.1</c> or <c>2001:db8::1/64</c>.</summary>
 internal sealed partial record InetText(byte[] Address, int Prefix)
