@@ -28,7 +28,7 @@ public sealed class TypedPushdownSpecs(TypedPushdownSpecs.Sales sales) : IClassF
     [InlineData("""SELECT id FROM @ WHERE doc @> '{"n": 7}' AND doc ->> 'tag' LIKE 't_' ORDER BY id""", Filtered)]
     [InlineData("SELECT id, price * qty FROM @ ORDER BY 2 DESC NULLS LAST, id LIMIT 5", Cut)]
     [InlineData("SELECT id FROM @ WHERE current_setting('app.n' || qty, true) = 'yes' AND qty IS NOT NULL ORDER BY id", "here")]
-    [InlineData("SELECT id FROM @ WHERE qty + random() < 1 ORDER BY id", "filtered here")]
+    [InlineData("SELECT id FROM @ WHERE qty + random() < 1 ORDER BY id", "filter: each joined row")]
     public async Task A_statement_should_run_where_it_can_and_give_the_result_of_one_node(string sql, string step)
     {
         using var session = await sales.LogInAsync();

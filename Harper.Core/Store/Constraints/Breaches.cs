@@ -30,6 +30,18 @@ internal sealed class Breaches(DatabaseName database)
     public OperationError Taken(TableDeclaration table, IndexDeclaration index, ReadOnlyMemory<byte>[] values) => Of(
         NotUnique, $"duplicate key value violates unique constraint \"{index.Name}\"", In(table, ViolationKind.Taken, index.Name, values));
 
+    /// <summary>For the key or a unique attribute of a table that SQL has not declared. The messages are those of the operations API.</summary>
+    public OperationError Taken(TableDefinition table, string attribute)
+    {
+        var (name, isKey) = (table.Name.Value, attribute == table.PrimaryKey);
+        var message = isKey ? "Record already exists" : $"Another record of '{name}' has this value of the unique attribute '{attribute}'";
+        var constraint = ConstraintOf(name, isKey ? null : attribute);
+        return Of(NotUnique, message, new(database.Value, name) { Kind = ViolationKind.Taken, Column = attribute, Constraint = constraint });
+    }
+
+    /// <summary>The name under which SQL shows a unique attribute, or the primary key if the attribute is null.</summary>
+    public static string ConstraintOf(string table, string? attribute) => attribute is null ? $"{table}_pkey" : $"{table}_{attribute}_key";
+
     public OperationError StoredTwice(TableDeclaration table, IndexDeclaration index, ReadOnlyMemory<byte>[] values) =>
         Of(NotUnique, $"could not create unique index \"{index.Name}\"", In(table, ViolationKind.Duplicated, index.Name, values));
 

@@ -21,9 +21,6 @@ internal sealed class UniqueValues(CommitGroup group)
     /// <summary>The rows that have had a value within this group, of which the index knows nothing yet.</summary>
     private Dictionary<(int Table, int Attribute, RecordKey Value), List<PendingRow>>? _unindexed;
 
-    /// <summary>A leader sends its refusal as words, so only these tell another node which attribute it was.</summary>
-    public static string WordsOfTaken(string table, string attribute) => $"Another record of '{table}' has this value of the unique attribute '{attribute}'";
-
     /// <summary>The index keys of a value, each of which must be unique.</summary>
     public static List<RecordKey> KeysOf(ReadOnlyMemory<byte> value) => KeysOf(value, new ByteBuilder(32), []);
 
@@ -95,7 +92,7 @@ internal sealed class UniqueValues(CommitGroup group)
             if (Twin(row, attribute, value) is { } twin)
             {
                 locks?.AddConflict(row.Table.Definition, twin.Key);
-                return new(CommitRejection.RecordExists, WordsOfTaken(row.Table.Name.Value, attribute.Name));
+                return ConstrainedWrites.RefusalOf(new Constraints.Breaches(group.State.Name).Taken(row.Table.Definition, attribute.Name));
             }
 
             locks?.AddValue(row.Table.Definition, attribute, value);

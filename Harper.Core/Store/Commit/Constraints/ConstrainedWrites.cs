@@ -68,9 +68,10 @@ internal sealed class ConstrainedWrites
     }
 
     /// <summary>The refusal of a new row whose key is taken.</summary>
-    public static CommitResult.Rejected? RefuseTaken(CommitGroup group, TableDefinition table, in LocalWrite write) =>
+    public static CommitResult.Rejected RefuseTaken(CommitGroup group, TableDefinition table, in LocalWrite write) =>
         table.Declaration is { PrimaryKey: { } key } declared && declared.Key != TableDeclaration.HiddenKey
-            ? RefusalOf(new Breaches(group.State.Name).Taken(declared, key, [StoredValues.In(write.Value, table.PrimaryKey)])) : null;
+            ? RefusalOf(new Breaches(group.State.Name).Taken(declared, key, [StoredValues.In(write.Value, table.PrimaryKey)]))
+            : RefusalOf(new Breaches(group.State.Name).Taken(table, table.PrimaryKey));
 
     /// <summary>Gives a write its defaults and generated values, before it is added to the transaction.</summary>
     public CommitResult.Rejected? Complete(in LocalWrite write, PendingRow row, ref ChangeKind kind, ref EncodedRecord value)

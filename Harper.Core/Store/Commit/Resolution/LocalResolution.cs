@@ -59,14 +59,15 @@ internal static class LocalResolution
             var forbidden = ruled?.RefuseBefore(write, row, out isHidden);
             if (forbidden is not null && !isHidden) return forbidden;
             if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition, isHidden) is { } unmet)
-                return unmet.Reason == CommitRejection.RecordExists ? Taken(group, table, write) : unmet;
+                return unmet.Reason == CommitRejection.RecordExists ? ConstrainedWrites.RefuseTaken(group, table.Definition, write) : unmet;
             if (forbidden is not null) return forbidden;
 
             // A hidden row is not there for its caller, but its key is taken.
             if (isHidden) exists = write.Mode == WriteMode.Insert;
             if (!exists && write.Condition is { Device.NeedsRecord: true }) return DeviceChanges.Missing(write);
             var kind = Kind(write.Mode, exists || (routed?.IsBlind(write) == true && changes.Exists(row) is null));
-            if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists }) return Taken(group, table, write);
+            if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists })
+                return ConstrainedWrites.RefuseTaken(group, table.Definition, write);
             if (kind is null && skipped is null && request.Steps is { } steps && !steps.MaySkip(done.Count))
             {
                 skipped = WriteRefusals.Skipped(write, steps.PlaceOf(done.Count));
@@ -206,9 +207,6 @@ internal static class LocalResolution
                 : "There is no record for which the conditions of the request could hold"),
         };
     }
-
-    private static CommitResult.Rejected Taken(CommitGroup group, TableState table, in LocalWrite write) =>
-        ConstrainedWrites.RefuseTaken(group, table.Definition, write) ?? new(CommitRejection.RecordExists, "Record already exists");
 
     private static ChangeKind? Kind(WriteMode mode, bool exists) => mode switch
     {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Harper.Core.Commit;
 using Harper.Core.Constraints;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
@@ -23,7 +22,7 @@ internal static class Violations
     /// <summary>Another record has this value of the key or of a unique column.</summary>
     public static OperationError Taken(PgTable table, string column, object? value, PgContext context)
     {
-        var constraint = ConstraintOf(table.Name, column == table.Definition.PrimaryKey ? null : column);
+        var constraint = Breaches.ConstraintOf(table.Name, column == table.Definition.PrimaryKey ? null : column);
         var detail = table.Find(column) is { } known && MayShow(table, known)
             ? $"Key ({PgNames.Quoted(column)})=({TextOf(known, value, context)}) already exists." : null;
         return Duplicate(400, new Violation(table.Schema, table.Name) { Constraint = constraint, Detail = detail });
@@ -42,6 +41,9 @@ internal static class Violations
     public static OperationError Described(OperationError error, PgContext context, int status = 400, TableDeclaration? future = null)
     {
         var broken = error.Violation!;
+
+        // The record that has the value of a unique attribute may be hidden from the caller, so there is no detail.
+        if (broken is { Kind: ViolationKind.Taken, Column: not null }) return Duplicate(status, broken with { Kind = ViolationKind.Other, Column = null });
         var detail = broken.Detail
             ?? (TableOf(broken.Table) is { Definition.Declaration: { } declared } table ? DetailOf(broken, table, future ?? declared) : null);
         var home = context.Catalog.HomeOf(broken.Database, broken.Table);
@@ -91,20 +93,14 @@ internal static class Violations
     }
 
     /// <summary>
-    /// Names the constraint for which a commit was refused. The record in the way may be one that the caller cannot see, so no value is told. A taken key
-    /// has no words of its own: it is named if only one table has got new records.
+    /// Names the primary key for a duplicate that came without a <see cref="Violation"/>, as from an earlier release, if nothing else can be the cause.
     /// </summary>
     public static OperationError OfCommit(OperationError refusal, string database, PendingRows pending)
     {
-        var unique =
-            from table in pending.Tables
-            from column in table.Value.UniqueColumns
-            where refusal.Message == UniqueValues.WordsOfTaken(table.Key.Value, column)
-            select new Violation(database, table.Key.Value) { Constraint = ConstraintOf(table.Key.Value, column) };
-        if (unique.FirstOrDefault() is { } violation) return Duplicate(refusal.Status, violation);
+        if (pending.Tables.Any(table => table.Value.UniqueColumns.Any())) return refusal;
         var inserted = pending.Writes.Select(one => one.Write).Where(write => write is { Mode: WriteMode.Insert, KeyOrigin: KeyOrigin.Given });
         return inserted.Select(write => write.Table.Value).Distinct().ToList() is [var only]
-            ? Duplicate(refusal.Status, new Violation(database, only) { Constraint = ConstraintOf(only, null) })
+            ? Duplicate(refusal.Status, new Violation(database, only) { Constraint = Breaches.ConstraintOf(only, null) })
             : refusal;
     }
 
@@ -126,9 +122,6 @@ internal static class Violations
             one.Part.Column is { } name ? TextOf(table.Find(name)!, one.Value, context) : one.Value is null ? "null" : PgValue.Text(one.Value));
         return $"({string.Join(", ", parts.Select(part => isQuoted ? printer.Part(part) : part.Column))})=({string.Join(", ", values)})";
     }
-
-    /// <param name="column">Null: the primary key.</param>
-    private static string ConstraintOf(string table, string? column) => column is null ? $"{table}_pkey" : $"{table}_{column}_key";
 
     private static OperationError Duplicate(int status, Violation violation) =>
         new(status, $"duplicate key value violates unique constraint \"{violation.Constraint}\"") { Sql = (NotUnique, null), Violation = violation };
