@@ -19,7 +19,7 @@ namespace Harper.Actors.Agreement;
 internal sealed class TableStage
 {
     /// <summary>Other writes to the database wait while the leader judges one batch.</summary>
-    private const int BatchRows = 5000, BatchBytes = 1 << 20;
+    private const int BatchRows = 2000, BatchBytes = 1 << 20;
 
     private readonly TableWrites _writes;
     private readonly IDatabaseHandle _database;

@@ -1,4 +1,5 @@
 using Harper.Core;
+using Harper.Tests.Support;
 
 namespace Harper.Tests.Postgres;
 
@@ -9,6 +10,17 @@ internal sealed class SmallBuffer : IThresholdTrial, IDisposable
 
     /// <summary>Called whenever a batch is full, in a session or on the leader.</summary>
     public Action? OnBatch { get; set; }
+
+    /// <summary>Makes all batches after the next one fail, and completes at the first failure.</summary>
+    public Task InterruptAfterOneBatchAsync()
+    {
+        var batches = 0;
+        OnBatch = () =>
+        {
+            if (Interlocked.Increment(ref batches) > 1) throw new IOException("interrupted");
+        };
+        return Wait.UntilAsync(() => batches > 1, "one batch is done");
+    }
 
     public int? ValueOf(Threshold threshold) => threshold switch
     {

@@ -56,6 +56,51 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
     }
 
     [Fact]
+    public async Task A_load_into_an_empty_table_should_write_its_rows_once()
+    {
+        using var large = await CreateAsync("initial");
+        await RunAsync(large, "TRUNCATE initial");
+        await voters.UntilReplicatedAsync();
+        var head = DataOf(voters.Nodes[0]).Engine.Positions.Head;
+        await RunAsync(large, "INSERT INTO initial SELECT i, 0, i FROM generate_series(1, 60) i");
+        await UntilCleanAsync();
+        Assert.Equal(0, ChangesSince(DataOf(voters.Nodes[0]), head, "initial"));
+        Assert.All(voters.Nodes, node => Assert.Equal(60, DataOf(node).Engine.Counts.Rows[new TableName("initial")]));
+    }
+
+    [Fact]
+    public async Task Intents_under_a_renamed_foreign_key_should_keep_their_parents()
+    {
+        using PgProbe large = await CreateAsync("elder"), other = await LogInAsync(voters.Nodes[0].Address);
+        await RunAsync(large, "CREATE TABLE heir (id int PRIMARY KEY, up int REFERENCES elder)");
+        await RunAsync(large, "BEGIN; ALTER TABLE heir RENAME up TO parent; INSERT INTO heir SELECT i, i FROM generate_series(1, 10) i");
+        var waiting = await BlockedAsync(other, "DELETE FROM elder WHERE id = 3");
+        await RunAsync(large, "COMMIT");
+        Assert.Equal("error 23503; ready I", await waiting);
+    }
+
+    [Fact]
+    public async Task A_subscriber_should_get_each_committed_row()
+    {
+        using var large = await CreateAsync("watched", "WITH (export = true)");
+        await voters.UntilReplicatedAsync();
+        var cancellation = TestContext.Current.CancellationToken;
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{voters.Nodes[0].Address}:9926/watched/?n=gt=0");
+        request.Headers.Authorization = TestNode.Basic("admin", SecuredNode.Password);
+        request.Headers.Accept.ParseAdd("text/event-stream");
+        using var response = await voters.Nodes[0].Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+        using var events = new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(cancellation));
+        await RunAsync(large, "BEGIN; UPDATE watched SET n = 1; ROLLBACK");
+        await RunAsync(large, "UPDATE watched SET n = 2");
+        for (var rows = 0; rows < 30;)
+        {
+            var line = await events.ReadLineAsync(cancellation).AsTask().WaitAsync(Wait.Deadline, cancellation);
+            Assert.DoesNotContain("\"n\":1", line);
+            if (line!.Contains("\"n\":2", StringComparison.Ordinal)) rows++;
+        }
+    }
+
+    [Fact]
     public async Task A_cancelled_statement_should_leave_nothing()
     {
         using PgProbe large = await CreateAsync("halted"), other = await LogInAsync(voters.Nodes[0].Address);
@@ -101,14 +146,9 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
         var follower = DataOf(voters.Nodes.First(node => node != leader));
         var head = follower.Engine.Positions.Head;
 
-        // The resolution fails from its second batch on.
-        var batches = 0;
-        _buffer.OnBatch = () =>
-        {
-            if (Interlocked.Increment(ref batches) > 1) throw new IOException("interrupted");
-        };
+        var interrupted = _buffer.InterruptAfterOneBatchAsync();
         var committing = large.AskAsync("COMMIT");
-        await Wait.UntilAsync(() => batches > 1, "one batch is resolved");
+        await interrupted;
         await voters.UntilReplicatedAsync();
         Assert.Equal(7, ChangesSince(follower, head, "half"));
         await AssertWholeAsync();
@@ -153,13 +193,13 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
         Assert.False((await probe.AskAsync(sql)).Contains("error ", StringComparison.Ordinal), $"{sql}: {probe.Complaint}");
 
     /// <returns>A session on a follower.</returns>
-    private async Task<PgProbe> CreateAsync(string table)
+    private async Task<PgProbe> CreateAsync(string table, string options = "")
     {
         var leader = await Voters.LeaderAsync(voters.Nodes);
         var follower = voters.Nodes.First(node => node != leader);
         await Wait.UntilAsync(() => voters.Nodes.TrueForAll(node => node.Running.Data!.AllKnowWriteIntents), "all nodes have met");
         var probe = await LogInAsync(follower.Address);
-        await RunAsync(probe, $"CREATE TABLE {table} (id int PRIMARY KEY, n int, u int UNIQUE, up int REFERENCES {table})");
+        await RunAsync(probe, $"CREATE TABLE {table} (id int PRIMARY KEY, n int, u int UNIQUE, up int REFERENCES {table}) {options}");
         await RunAsync(probe, $"INSERT INTO {table} SELECT i, 0, i FROM generate_series(1, 30) i");
         return probe;
     }

@@ -64,6 +64,15 @@ BEGIN; ALTER TABLE h RENAME TO g; UPDATE g SET k = k + 2; COMMIT; SELECT sum(twi
 BEGIN; CREATE TABLE fresh AS SELECT id FROM p; TRUNCATE fresh; INSERT INTO fresh SELECT id FROM c; COMMIT; SELECT count(*) FROM fresh
 BEGIN; UPDATE fresh SET id = 0; DROP TABLE fresh; CREATE TABLE fresh (id int); COMMIT; SELECT count(*) FROM fresh
 BEGIN; TRUNCATE fresh; INSERT INTO fresh VALUES (1); TRUNCATE fresh; COMMIT; SELECT count(*) FROM fresh
+-- Loads into empty tables, and sequences.
+CREATE TABLE first (id serial PRIMARY KEY, p int REFERENCES p ON DELETE CASCADE, a int, b text, UNIQUE (a, b))
+INSERT INTO first (p, a, b) SELECT 101, i, 'b' FROM generate_series(1, 60) i
+INSERT INTO first (a, b) VALUES (7, 'b')
+BEGIN; TRUNCATE first; INSERT INTO first (p, a) SELECT 170, i FROM generate_series(1, 60) i; COMMIT; SELECT count(*), min(id) FROM first WHERE a > 5
+CREATE TABLE second AS SELECT id, a FROM first; CREATE SEQUENCE numbers
+UPDATE first SET a = nextval('numbers') * 2 WHERE a > 40 RETURNING id, a; SELECT nextval('numbers'), (SELECT sum(a) FROM second)
+UPDATE first SET id = DEFAULT WHERE a < 20; SELECT count(*), sum(id) FROM first
+DELETE FROM p WHERE id = 170; SELECT count(*) FROM first
 -- Higher isolation levels.
 BEGIN ISOLATION LEVEL SERIALIZABLE; UPDATE p SET n = n + 1; UPDATE p SET n = n + 1 WHERE id = 900; UPDATE p SET n = n * 2; SELECT sum(n) FROM p; COMMIT
 BEGIN ISOLATION LEVEL REPEATABLE READ; INSERT INTO p (id, code) SELECT i, i FROM generate_series(500, 510) i; INSERT INTO c VALUES (99, 500, 501, 0, 0); COMMIT

@@ -44,10 +44,16 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
             return;
         }
 
-        var children = own.Take(_rows.MostWrites + 1).ToList();
+        var (children, bytes) = (new List<KeyedRow>(), 0L);
+        foreach (var child in own.Take(_rows.MostWrites + 1))
+        {
+            children.Add(child);
+            _rows.CheckBuffer(children.Count, bytes += child.Record.Values.Length);
+        }
+
         if (changes.Count + children.Count > _rows.MostWrites)
         {
-            _rows.OnTooManyWrites();
+            _rows.CheckBuffer(int.MaxValue, bytes);
             throw new OperationError(413, $"The action of the foreign key \"{reference.Key.Name}\" would write more rows than a transaction may: "
                 + $"first delete or change the rows of \"{reference.Child.Name}\" in parts");
         }

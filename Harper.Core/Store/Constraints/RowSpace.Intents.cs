@@ -13,8 +13,8 @@ internal abstract partial class RowSpace
     /// <summary>A lookup may return a row more than once, and so needs no memory for the rows that it has returned.</summary>
     public bool MayRepeatRows { get; set; }
 
-    /// <summary>Called before an action fails for exceeding <see cref="MostWrites"/>.</summary>
-    public virtual void OnTooManyWrites()
+    /// <summary>Takes what a statement holds in memory. A session may throw, to run the statement again with write intents.</summary>
+    public virtual void CheckBuffer(int writes, long bytes)
     {
     }
 

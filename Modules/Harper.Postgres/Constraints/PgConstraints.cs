@@ -21,6 +21,7 @@ internal sealed class PgConstraints
     private readonly List<RowChange> _changes = [];
     private readonly SessionRows? _snapshot;
     private readonly WriteDependencies? _dependencies;
+    private long _bytes;
 
     /// <param name="sequences">Null: no default is computed.</param>
     /// <param name="dependencies">Collects what the checks depend on, if the caller takes locks.</param>
@@ -74,6 +75,7 @@ internal sealed class PgConstraints
     public void Note(RowChange change)
     {
         _changes.Add(change);
+        Rows.CheckBuffer(0, _bytes += change.Before?.Values.Length ?? 0);
         Judge.LockChanged(change, LockPurpose.Change);
         if (change.Before is null) Judge.CheckKeys(change, static (_, _, deferral) => deferral == Deferral.NotDeferrable);
     }

@@ -63,15 +63,10 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     private IReadView View => field ??= ((IQueryScope)data).ViewWithHiddenRows(database);
 
-    /// <summary>Takes what the statement has written or holds so far.</summary>
-    public void CheckBuffer(int writes, long bytes)
+    public override void CheckBuffer(int writes, long bytes)
     {
-        if (OnBufferExceeded is not null && PendingRows.ExceedsBuffer(writes, bytes)) OnTooManyWrites();
-    }
-
-    public override void OnTooManyWrites()
-    {
-        OnBufferExceeded?.Invoke();
+        if (OnBufferExceeded is null || !PendingRows.ExceedsBuffer(writes, bytes)) return;
+        OnBufferExceeded();
         OnBufferExceeded = null;
     }
 

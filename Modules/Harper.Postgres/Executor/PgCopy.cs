@@ -28,7 +28,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
         var table = await session.Transaction.Locks.WithCurrentNamesAsync(() => DescribeAsync((PgStatement.CopyIn)prepared.Statement)).ConfigureAwait(false);
         await channel.FlushAsync().ConfigureAwait(false);
         var (data, load, mayLoad) = (new CopyPieces(format), new PgLoad(session, prepared, [], cancellation), PgLoad.IsPossible(table, session));
-        var mayBeLarge = !mayLoad && LargeStatement.IsPossible((PgStatement.CopyIn)prepared.Statement, table, session);
+        var mayBeLarge = !mayLoad && LargeStatement.IsPossible(table, session);
         LargeStatement? large = null;
         var most = session.Parts.Sql.Operations.MaxTransactionBytes;
         while (await channel.ReadAsync(session.Parts.Limits.Holding, leaving: CancellationToken.None).ConfigureAwait(false) is { Kind: not 'c' } message)

@@ -145,7 +145,7 @@ internal sealed class DraftResolution
         _last = StampFor(first);
         _bytes += request.Bytes;
         _since = Math.Max(_since, DeclaredTables.AgreedFromStart);
-        _transactions.Add(new Transaction(_last, request.User, IntentDraft.Apply(_group, request, _last, isLast)));
+        _transactions.Add(new Transaction(_last, request.User, IntentDraft.Apply(_group, request, _last, isLast)) { IsIntentBatch = true });
         return new CommitResult.Written(_last, [.. Enumerable.Repeat(true, request.Writes.Length)], []);
     }
 

@@ -180,7 +180,8 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
     private static void Write(ByteBuilder to, NamedShapes shapes, in LocalWrite write, RecordKey sentKey)
     {
-        to.Text(write.Table.Value).Number(write.Key.Length).Bytes(write.Key.Span).Byte((byte)write.Mode).Byte((byte)write.Slots).Byte((byte)write.KeyOrigin);
+        shapes.WriteTable(to, write.Table, write.Value.Shape, HiddenTables.HoldsIntents(write.Table));
+        to.Number(write.Key.Length).Bytes(write.Key.Span).Byte((byte)write.Mode).Byte((byte)write.Slots).Byte((byte)write.KeyOrigin);
         to.Byte((byte)((write.HasAdds ? HasAdds : 0) | (write.IsPartial ? IsPartial : 0) | (write.MayDescribeBlobs ? MayDescribeBlobs : 0)
             | (write.Condition is null ? 0 : HasCondition) | (sentKey.Length > 0 ? HasSentKey : 0) | (write.Form != 0 ? HasForm : 0)
             | ((int)write.Source << SourceShift)));

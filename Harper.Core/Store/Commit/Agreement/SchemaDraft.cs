@@ -69,6 +69,9 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         if (RenameEdits.RefuseFiltered(group, name, gone ?? []) is { } filtered) return filtered;
         if (table.Life is not { Began: 0, Stage: { } stage }) return null;
 
+        // The session has found the table without rows or tombstones, under its lock.
+        if (HiddenTables.HoldsIntents(new TableName(stage)) && Find(stage) is not null) return null;
+
         // The rows of the stage keep their stamps, so all that was written under the table's name must be older than the stage.
         return group.State.Tables.GetValueOrDefault(new TableName(stage)) is { } staged
             ? RefuseChanged(name, Math.BitDecrement(staged.Definition.Began))

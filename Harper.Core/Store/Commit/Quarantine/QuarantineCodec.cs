@@ -66,7 +66,8 @@ internal static class QuarantineCodec
         to.Text(transaction.Stamp.Origin.Value).Double(transaction.Stamp.Version).Text(transaction.User).Number(transaction.Changes.Length);
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
-            to.Text(change.Table.Value).Byte((byte)change.Kind).Byte((byte)change.Operation).Double(change.ExpiresAt ?? double.NaN);
+            shapes.WriteTable(to, change.Table, change.Value.Shape, transaction.IsIntentBatch);
+            to.Byte((byte)change.Kind).Byte((byte)change.Operation).Double(change.ExpiresAt ?? double.NaN);
             to.Number(change.Key.Length).Bytes(change.Key.Span);
             shapes.Write(to, change.Value.Shape);
             to.Number(change.Value.Values.Length).Bytes(change.Value.Values.Span);

@@ -35,7 +35,12 @@ internal sealed class IntentView(IReadView stored, IReadView intentSource, IRead
     public bool TryRead(TableDefinition table, RecordKey key, out VisibleRecord record)
     {
         foreach (var intents in IntentsOn(table))
-            if (intentSource.TryRead(intents, key, out record)) return !WriteIntents.IsDeletion(record.Record);
+        {
+            if (!intentSource.TryRead(intents, key, out record)) continue;
+            if (ResolvedRow(intents, table, key, record.Version) is null) return !WriteIntents.IsDeletion(record.Record);
+            break;
+        }
+
         return SourceOf(table).TryRead(table, key, out record);
     }
 
@@ -44,6 +49,7 @@ internal sealed class IntentView(IReadView stored, IReadView intentSource, IRead
         foreach (var intents in IntentsOn(table))
         {
             if (intentSource.ReadRow(intents, key) is not { } row) continue;
+            if (ResolvedRow(intents, table, key, row.Base.Version) is { } resolved) return resolved;
             return WriteIntents.IsDeletion(row.Value) ? row with { Alive = false, Value = EncodedRecord.Empty } : row;
         }
 
@@ -102,6 +108,10 @@ internal sealed class IntentView(IReadView stored, IReadView intentSource, IRead
     public void Dispose() => stored.Dispose();
 
     private TableDefinition[] IntentsOn(TableDefinition table) => table.IgnoresIntents ? [] : _byTarget.GetValueOrDefault(table.Name, []);
+
+    /// <summary>It has the values of the intent, but subscribers match it with the log by its later stamp.</summary>
+    private Row? ResolvedRow(TableDefinition intents, TableDefinition table, RecordKey key, double version) =>
+        WriteIntents.StateOf(intents).IsCommitted && stored.ReadRow(table, key) is { } row && row.Base.Version > version ? row : null;
 
     private IReadView SourceOf(TableDefinition table) =>
         table.Declaration?.Intents is { IsCommitted: false } ? intentSource : stored;

@@ -38,7 +38,7 @@ internal sealed class PendingSchema
 
     /// <summary>They come first in the transaction. The leader refuses all of it if another one has changed the same declarations.</summary>
     public IEnumerable<LocalWrite> Writes => _rows.Values.Select((row, place) => (place == 0 ? row with { ValidatedKeys = ValidatedKeys } : row).ToWrite())
-        .Concat(Staged.Select(table => SchemaRow.EndOf(table.Life.Stage!)))
+        .Concat(Staged.Select(table => table.Life.Stage!).Where(stage => !HiddenTables.HoldsIntents(new TableName(stage))).Select(SchemaRow.EndOf))
         .Concat(Intents?.Writes ?? [])
         .Concat(_read.Select(table => SchemaRow.Unchanged(table.Key, table.Value)));
 

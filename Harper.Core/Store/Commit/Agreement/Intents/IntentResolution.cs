@@ -38,12 +38,12 @@ internal sealed class IntentResolution(IReadOnlyList<TableDefinition> tables)
         if (view.Catalog.Find(new TableName(declared.Name)) is { Declaration: not null } table
             && view.Catalog.Schema.Versions.TryGetValue(declared.RowKey, out var committedAt))
         {
-            var stored = table with { IgnoresIntents = true };
+            using var stored = new NearbyRows(view, table);
             using var intents = new IntentKeyScan([.. tables.Reverse().Select(one => view.Scan(one, _after))], descending: false) { ShowsDeletions = true };
             for (var count = 1; IsComplete && intents.MoveNext(); count++)
             {
                 var intent = intents.Current with { Key = new RecordKey(intents.Current.Key.Span.ToArray()) };
-                if (WriteOf(view, stored, intent, committedAt) is { } write) writes.Add(write);
+                if (WriteOf(stored, table, intent, committedAt) is { } write) writes.Add(write);
                 _after = intent.Key;
                 bytes += intent.Key.Length + WriteIntents.SizeOf(intent.Record);
                 IsComplete = !WriteIntents.IsBatchFull(count, bytes);
@@ -53,11 +53,11 @@ internal sealed class IntentResolution(IReadOnlyList<TableDefinition> tables)
         return new CommitRequest.Local(writes.DrainToImmutable(), declared.Intents!.User) { Resolves = tables[0].Name, Bytes = bytes };
     }
 
-    private LocalWrite? WriteOf(IReadView view, TableDefinition table, in VisibleRecord intent, double committedAt)
+    private LocalWrite? WriteOf(NearbyRows stored, TableDefinition table, in VisibleRecord intent, double committedAt)
     {
         if (WriteIntents.IsDeletion(intent.Record))
-            return view.TryRead(table, intent.Key, out _) ? new LocalWrite(table.Name, intent.Key, WriteMode.Delete, EncodedRecord.Empty) : null;
-        _mayBeResolved = _mayBeResolved && view.ReadRow(table, intent.Key)?.Latest.Version > committedAt;
+            return stored.Read(intent.Key) is { Exists: true } ? new LocalWrite(table.Name, intent.Key, WriteMode.Delete, EncodedRecord.Empty) : null;
+        _mayBeResolved = _mayBeResolved && stored.Read(intent.Key)?.Latest.Version > committedAt;
         if (_mayBeResolved) return null;
         var row = MissingValues.WithNulls(table.Declaration!, intent.Record with { Values = intent.Record.Values.ToArray() }, _shapes);
         return new LocalWrite(table.Name, intent.Key, WriteMode.Put, row, ExpiresAt: intent.ExpiresAt);

@@ -97,6 +97,7 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
 
         // From now on the intents lock the rows.
         _locks.ReleaseTo(depth);
+        _transaction.Large.NoteWritten(intents.Name, written);
         return written;
 
         async Task<(List<RowChange>, List<LocalWrite>, ConstrainedColumns)> ComputeAsync()
@@ -143,6 +144,7 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
 
         var stored = scope.Database.Engine.Catalog;
         var table = (_transaction.Pending.Schema?.Changes.Over(stored) ?? stored).Find(target)?.Declaration ?? throw PgTransaction.Overtaken();
+        await LockParentsAsync(table, stored.Schema.Table(target.Value)).ConfigureAwait(false);
         var version = stored.Schema.Versions.GetValueOrDefault(table.RowKey);
         var state = new IntentState(own.Owner, own.Live.Count + own.Superseded.Count, version, scope.Caller.User);
         var declared = table.Emptied() with { StagedAs = name.Value, IsExported = false, Intents = state };
@@ -152,6 +154,19 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
         var created = scope.Database.Engine.Catalog.Hidden.GetValueOrDefault(name) ?? throw PgTransaction.Overtaken();
         _transaction.Define(_transaction.Pending.WithIntents(_database, own with { Live = own.Live.Add(created) }));
         return created;
+    }
+
+    /// <summary>Other transactions look for children by the committed schema, and would miss intents under a foreign key that has changed.</summary>
+    private async Task LockParentsAsync(TableDeclaration pending, TableDeclaration? committed)
+    {
+        var changed = KeysOf(pending).ToHashSet();
+        changed.SymmetricExceptWith(KeysOf(committed));
+        var wanted = changed.Select(key => WantedLock.OfTable(_database, new TableName(key.Parent), LockMode.ShareRowExclusive));
+        await _locks.TryTakeAsync(_database, wanted, LockWait.Wait, scope.Cancellation).ConfigureAwait(false);
+
+        static IEnumerable<(string Parent, string Columns)> KeysOf(TableDeclaration? table) =>
+            from key in table?.ForeignKeys ?? []
+            select (key.Table, RowLookup.Of(table!, key.Columns).Recipe);
     }
 
     private async Task SendAsync(List<LocalWrite> batch)

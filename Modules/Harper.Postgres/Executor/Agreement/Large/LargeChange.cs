@@ -17,20 +17,34 @@ internal readonly record struct RowBatch(int Consumed, List<RowChange> Changes, 
 
 /// <summary>Applies the rows that a large UPDATE or DELETE has selected in its snapshot to the latest versions of those rows.</summary>
 /// <param name="beganAt">The snapshot has at least this version.</param>
-internal sealed class LargeChange(PgLowering source, WriteLowering plan, DeclaredRecords declared, double beganAt)
+internal sealed class LargeChange(PgLowering source, WriteLowering plan, PgSession session, double beganAt)
 {
-    private readonly List<RowAtHand> _rechecked = [];
-    private SelectStatement? _recheck;
+    private readonly SelectStatement _query = plan.Change!.Query;
+    private readonly List<RowAtHand> _atHand = [];
+
+    /// <summary>Its constructor also lets the query compute defaults.</summary>
+    private DeclaredRecords _declared = new(plan, new PgConstraints(session.Parts, plan.Table.Database, source.Context), session.Caller);
 
     /// <summary>Set above READ COMMITTED, where a concurrent change fails the statement.</summary>
     public IReadView? Snapshot { get; init; }
+
+    /// <summary>Only a batch can run again with other values of a sequence, so the query selects just the keys.</summary>
+    public bool DrawsValues { get; init; }
+
+    public SelectStatement Query => DrawsValues ? _query with { Items = [_query.Items[0]] } : _query;
+
+    /// <summary>As in PostgreSQL, the statement sees the new versions of changed rows, and all other rows as of its snapshot.</summary>
+    private SelectStatement Recheck => field ??= _query with { From = [source.Uses[_query.From[0].Alias!].AtHand(_atHand), .. _query.From.Skip(1)] };
+
+    private SelectStatement Values => field ??= Recheck with { Where = null };
 
     public async Task<RowBatch> ComputeAsync(LatestRows latest, List<object?[]> rows)
     {
         var table = latest.Table(plan.Table.Definition.Name);
         var trustsVersions = !latest.HasCommittedIntents(table.Name);
         var (changes, written, keys) = (new List<RowChange>(rows.Count), new List<RowAtHand>(rows.Count), new HashSet<RecordKey>(rows.Count));
-        Dictionary<RecordKey, EncodedRecord> outdated = [];
+        Dictionary<RecordKey, EncodedRecord> outdated = [], withoutValues = [];
+        if (DrawsValues) _declared = new DeclaredRecords(plan, latest.Constraints, session.Caller);
         var consumed = 0;
         for (var bytes = 0L; consumed < rows.Count && bytes < WriteIntents.BatchBytes; consumed++)
         {
@@ -44,37 +58,34 @@ internal sealed class LargeChange(PgLowering source, WriteLowering plan, Declare
             if (current is not { Record: var before }) continue;
 
             bytes += WriteIntents.SizeOf(before);
-            if (hasChanged || !trustsVersions) outdated[key] = before;
+            if (hasChanged || (!trustsVersions && latest.HasCommittedIntent(table.Name, key))) outdated[key] = before;
+            else if (DrawsValues) withoutValues[key] = before;
             else Add(rows[consumed], before);
         }
 
-        if (outdated.Count > 0)
-        {
-            var held = source.Run.Held;
-            await foreach (var row in Reevaluate(outdated.Values).ConfigureAwait(false))
-                if (outdated.Remove(KeyOf(row), out var before)) Add([.. row], before);
-            source.Run.Hold(held - source.Run.Held);
-        }
-
+        if (withoutValues.Count > 0) await EvaluateAsync(Values, withoutValues).ConfigureAwait(false);
+        if (outdated.Count > 0) await EvaluateAsync(Recheck, outdated).ConfigureAwait(false);
         return new RowBatch(consumed, changes, written);
 
         RecordKey KeyOf(object?[] row) => RowSpace.KeyOf(table, SqlCodec.Encode(row[0]).ToArray());
 
         void Add(object?[] row, EncodedRecord before)
         {
-            var change = declared.Changed(plan.Change!.Columns, row.Skip(1), before, WriteCondition.Known).Change;
+            var change = _declared.Changed(plan.Change!.Columns, row.Skip(1), before, WriteCondition.Known).Change;
             changes.Add(change);
             written.Add(new RowAtHand(change.After ?? before, row));
         }
-    }
 
-    /// <summary>As in PostgreSQL, the statement sees the new versions of these rows, and all other rows as of its snapshot.</summary>
-    private IAsyncEnumerable<object?[]> Reevaluate(IEnumerable<EncodedRecord> records)
-    {
-        var query = plan.Change!.Query;
-        _recheck ??= query with { From = [source.Uses[query.From[0].Alias!].AtHand(_rechecked), .. query.From.Skip(1)] };
-        _rechecked.Clear();
-        _rechecked.AddRange(records.Select(record => new RowAtHand(record, [])));
-        return source.Rows(_recheck);
+        async Task EvaluateAsync(SelectStatement query, Dictionary<RecordKey, EncodedRecord> records)
+        {
+            _atHand.Clear();
+            _atHand.AddRange(records.Values.Select(record => new RowAtHand(record, [])));
+            var held = source.Run.Held;
+            source.Context.Sequences = latest.Context.Sequences;
+            await foreach (var row in source.Rows(query).ConfigureAwait(false))
+                if (records.Remove(KeyOf(row), out var before)) Add([.. row], before);
+            source.Context.Sequences = null;
+            source.Run.Hold(held - source.Run.Held);
+        }
     }
 }

@@ -44,32 +44,29 @@ internal sealed class LargeStatement
 
     private TableName Name => _table.Definition.Name;
 
+    public static bool IsPossible(PgTable table, PgSession session) =>
+        LargeTransaction.CanHaveIntents(table.Definition) && session.Transaction.Large.IsAvailable(table.Database, session.Caller);
+
     /// <summary>
-    /// Its query is read once, so it cannot start again to lock rows or to draw from sequences. An upsert computes each batch from the
-    /// latest rows, which have its own earlier batches.
+    /// Its query is read once, so it cannot start again to lock rows or to draw from sequences. The values of an upsert, and those that an
+    /// UPDATE draws, are computed for each batch, and a subquery among them would run each time.
     /// </summary>
-    public static bool IsPossible(PgStatement.Write statement, PgTable table, PgSession session)
-    {
-        if (statement.UsesSequences || statement.LocksRows || !LargeTransaction.CanHaveIntents(table.Definition)) return false;
-        var isSupported = statement switch
-        {
-            PgStatement.Insert { Conflict: not null } when session.Transaction.Settings.ReadsOneMoment => false,
-            PgStatement.Insert insert => insert.Rows is not PgQuery.Values && insert.Overriding != Overriding.UserValue,
-            PgStatement.Change change => !change.Assignments.Exists(one => one.Value is PgTerm.Default && DrawsDefault(one.Column)),
-            _ => true,
-        };
-        return isSupported && session.Transaction.Large.IsAvailable(table.Database, session.Caller);
-
-        bool DrawsDefault(PgName name) => name.Among(table.Columns, column => column.Name)
-            .Select(column => table.Definition.Declaration!.Find(column.Name)!)
-            .Any(column => column.Sequence is not null || column.Default?.Contains("nextval", StringComparison.OrdinalIgnoreCase) == true);
-    }
-
-    /// <summary>A subquery in ON CONFLICT DO UPDATE would see the earlier batches.</summary>
     public static bool IsPossible(PgStatement.Write statement, WriteLowering plan, PgSession session)
     {
-        var values = plan is { Inserted: not null, Change.Query: var update } ? update.Items.Select(item => item.Value).Append(update.Where) : [];
-        return !values.SelectMany(value => value?.Parts() ?? []).Any(part => part is Call { Detail: SubQuery }) && IsPossible(statement, plan.Table, session);
+        var values = plan.Change?.Query.Items.Select(item => item.Value) ?? [];
+        var isSupported = statement switch
+        {
+            { LocksRows: true } => false,
+            PgStatement.Insert insert when insert.UsesSequences || insert.Rows is PgQuery.Values || insert.Overriding == Overriding.UserValue => false,
+            PgStatement.Insert { Conflict: not null } =>
+                !session.Transaction.Settings.ReadsOneMoment && !HasSubquery([.. values, plan.Change?.Query.Where]),
+            PgStatement.Change change when MayDraw(change, plan) => change is { From: null, With: [], Assignments: not [] } && !HasSubquery(values),
+            _ => true,
+        };
+        return isSupported && IsPossible(plan.Table, session);
+
+        static bool HasSubquery(IEnumerable<Expression?> values) =>
+            values.SelectMany(value => value?.Parts() ?? []).Any(part => part is Call { Detail: SubQuery });
     }
 
     /// <param name="copied">The data of COPY FROM.</param>
@@ -92,11 +89,14 @@ internal sealed class LargeStatement
         var columns = _prepared.Checked(PgField.Of(plan.Returning));
         _returned = columns is null ? null : new ReturnedRows(_transaction.Large.Scratch, columns.Length);
         _transaction.Isolation?.Admit(plan.Table);
-        var declared = new DeclaredRecords(plan, new PgConstraints(_session.Parts, _table.Database, source.Context), _session.Caller);
-        var changing = new LargeChange(source, plan, declared, _beganAt) { Snapshot = _transaction.Isolation is null ? null : snapshot };
+        var changing = _statement is not PgStatement.Change change ? null : new LargeChange(source, plan, _session, _beganAt)
+        {
+            Snapshot = _transaction.Isolation is null ? null : snapshot,
+            DrawsValues = MayDraw(change, plan),
+        };
 
         var (batch, bytes) = (new List<object?[]>(), 0L);
-        await foreach (var row in source.Rows(plan.NewRows ?? plan.Change!.Query).ConfigureAwait(false))
+        await foreach (var row in source.Rows(changing?.Query ?? plan.NewRows!).ConfigureAwait(false))
         {
             batch.Add([.. row]);
             if (WriteIntents.IsBatchFull(batch.Count, bytes += SqlValue.Size(row))) await FlushAsync().ConfigureAwait(false);
@@ -114,7 +114,7 @@ internal sealed class LargeStatement
                 var done = default(RowBatch);
                 await _writer.WriteAsync(Name, async latest =>
                 {
-                    done = await (plan.Inserted is null ? changing.ComputeAsync(latest, batch) : InsertAsync(latest, batch)).ConfigureAwait(false);
+                    done = await (changing?.ComputeAsync(latest, batch) ?? InsertAsync(latest, batch)).ConfigureAwait(false);
                     return done.Changes;
                 }).ConfigureAwait(false);
                 batch.RemoveRange(0, done.Consumed);
@@ -152,6 +152,12 @@ internal sealed class LargeStatement
         await FinishAsync().ConfigureAwait(false);
         return new PgWritten($"COPY {_count}", null, []);
     }
+
+    private static bool MayDraw(PgStatement.Change change, WriteLowering plan) => change.UsesSequences || (
+        from assigned in change.Assignments.Zip(plan.Change!.Columns)
+        where assigned.First.Value is PgTerm.Default
+        select plan.Table.Definition.Declaration?.Find(assigned.Second.Name))
+        .Any(column => column?.Sequence is not null || column?.Default?.Contains("nextval", StringComparison.OrdinalIgnoreCase) == true);
 
     private async Task CopyAsync(CopyPiece piece)
     {

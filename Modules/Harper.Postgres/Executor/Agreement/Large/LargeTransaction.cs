@@ -19,6 +19,10 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
     private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(15);
 
     private readonly List<(LargeScope Scope, TableName Table)> _created = [];
+
+    /// <summary>For each intent table its number of rows, or null if it has more than inserts.</summary>
+    private readonly Dictionary<TableName, long?> _inserted = [];
+
     private ScratchFile? _scratch;
     private (IDatabaseHandle Database, OwnIntents Intents)? _committing;
 
@@ -94,6 +98,8 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
         var scope = ScopeOf(name, caller, "COMMIT", default);
         await SpillAsync(scope).ConfigureAwait(false);
         await CheckDeferredAsync(caller, static _ => true, default).ConfigureAwait(false);
+        foreach (var intents in transaction.Pending.Intents!.Live)
+            await InitialLoad.TrySwapAsync(scope, intents, _inserted.GetValueOrDefault(intents.Name) ?? 0).ConfigureAwait(false);
 
         var pending = transaction.Pending;
         var own = pending.Intents!;
@@ -123,6 +129,9 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
         long Progress() => own.Targets.Select(engine.Catalog.Find).OfType<TableDefinition>().Select(engine.ChangedIn).DefaultIfEmpty().Max();
     }
 
+    public void NoteWritten(TableName intents, List<RowChange> changes) =>
+        _inserted[intents] = changes.TrueForAll(change => change.Before is null) ? _inserted.GetValueOrDefault(intents, 0) + changes.Count : null;
+
     public void NoteCreated(LargeScope scope, TableName intents) => _created.Add((scope, intents));
 
     /// <summary>Drops the uncommitted intents of ended transactions. If that fails, the leader drops them a moment later.</summary>
@@ -147,6 +156,7 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
     public void Dispose()
     {
         _scratch?.Dispose();
+        _inserted.Clear();
         _scratch = null;
     }
 

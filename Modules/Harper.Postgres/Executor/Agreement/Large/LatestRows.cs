@@ -3,6 +3,7 @@ using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Values;
@@ -15,6 +16,12 @@ internal sealed class LatestRows : IDisposable
     private readonly OwnIntents? _own;
     private readonly IReadView _view;
 
+    /// <summary>The intent tables of the table that was read last, the latest first, and then that table.</summary>
+    private NearbyRows[] _sources = [];
+
+    private TableName? _read;
+    private VisibleRecords? _visible;
+
     /// <param name="pending">Its buffered rows count for constraints, but not for <see cref="Read"/>.</param>
     public LatestRows(LargeScope scope, PendingRows pending, SequenceCalls? sequences = null)
     {
@@ -24,7 +31,7 @@ internal sealed class LatestRows : IDisposable
         Host = SqlHost.Of(scope.Text, null, scope.Parts.Data, scope.Caller, scope.Parts.Sql);
         Host.Session.PendingSchema = pending.Schema;
         Host.Begin(scope.Cancellation);
-        Context = new PgContext(Host, scope.Transaction.Settings, scope.Transaction.Began) { Pending = pending };
+        Context = new PgContext(Host, scope.Transaction.Settings, scope.Transaction.Began) { Pending = pending, Sequences = sequences };
         Constraints = new PgConstraints(scope.Parts, scope.Database.Name, Context, sequences);
         Constraints.Rows.MayRepeatRows = true;
         _view = Host.Scope.View(scope.Database.Name);
@@ -48,9 +55,12 @@ internal sealed class LatestRows : IDisposable
 
     public VisibleRecord? Read(TableDefinition table, RecordKey key)
     {
-        if (!_view.TryRead(table, key, out var record)) return null;
+        if (table.Name != _read) OpenSources(table);
+        Row? row = null;
+        for (var source = 0; row is null && source < _sources.Length; source++) row = _sources[source].Read(key);
+        if (row is null || WriteIntents.IsDeletion(row.Value) || !_visible!.TrySee(table, key, row, out var record)) return null;
         if (record.ExpiresAt is { } time) Expiries[key] = time;
-        return record;
+        return record with { Record = record.Record with { Values = record.Record.Values.ToArray() } };
     }
 
     /// <summary>An intent is a complete row, and cannot refer to a text that is stored beside the old one.</summary>
@@ -59,7 +69,9 @@ internal sealed class LatestRows : IDisposable
     public bool HasOwnIntent(TableName table, RecordKey key) => _own?.On(table).Any(intents => _view.ReadRow(intents, key) is not null) == true;
 
     /// <summary>Until they are resolved, another transaction's committed rows have versions from before its commit.</summary>
-    public bool HasCommittedIntents(TableName table) => WriteIntents.On(_view.Catalog, table).Any(intents => WriteIntents.StateOf(intents).IsCommitted);
+    public bool HasCommittedIntents(TableName table) => CommittedIntents(table).Any();
+
+    public bool HasCommittedIntent(TableName table, RecordKey key) => CommittedIntents(table).Any(intents => _view.ReadRow(intents, key) is not null);
 
     /// <summary>Fails if a new row has the key of another new row, or of an existing one.</summary>
     public void RefuseTakenKeys(TableDefinition table, List<RowChange> inserts)
@@ -89,7 +101,29 @@ internal sealed class LatestRows : IDisposable
         return changes;
     }
 
-    public void Dispose() => Host.Dispose();
+    /// <summary>Deleted rows count.</summary>
+    public bool HasStoredRows(TableDefinition table)
+    {
+        using var rows = _view.ScanRows(table);
+        return rows.MoveNext();
+    }
+
+    public void Dispose()
+    {
+        foreach (var source in _sources) source.Dispose();
+        Host.Dispose();
+    }
+
+    private void OpenSources(TableDefinition table)
+    {
+        foreach (var source in _sources) source.Dispose();
+        var intents = CommittedIntents(table.Name).Concat(_own?.On(table.Name) ?? []);
+        _sources = [.. intents.Reverse().Append(table).Select(source => new NearbyRows(_view, source))];
+        (_read, _visible) = (table.Name, new VisibleRecords(_view.Now));
+    }
+
+    private IEnumerable<TableDefinition> CommittedIntents(TableName table) =>
+        WriteIntents.On(_view.Catalog, table).Where(intents => WriteIntents.StateOf(intents).IsCommitted);
 
     /// <summary>Most loads append, so one seek replaces a lookup for each row. Deleted rows count, because a scan might pass millions of them.</summary>
     private bool IsUnused(TableDefinition table, RecordKey first, RecordKey last)
