@@ -82,6 +82,8 @@ public sealed class DataAccess(
     /// <inheritdoc cref="Agreement.AgreedTables.CatchUpAsync(CancellationToken)"/>
     internal Task CatchUpAsync(CancellationToken cancellation) => _writes?.Agreed?.CatchUpAsync(cancellation) ?? Task.CompletedTask;
 
+    internal CurrentReads CurrentReads => new(databases, _writes?.Agreed);
+
     /// <inheritdoc cref="Agreement.AgreedTables.DecideDropAsync"/>
     internal Task<bool> DecideDropAsync(DatabaseName name, TableName? table, CancellationToken cancellation) =>
         writes?.Agreed?.DecideDropAsync(name, table, cancellation) ?? Task.FromResult(true);

@@ -67,6 +67,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     public TableAccess Table(DatabaseName database, TableName table, Grants needed, IEnumerable<string>? attributes = null)
     {
         if (_roles.Check(Caller, AccessDemand.Of(database, table, needed, attributes)) is { } refused) throw refused;
+        CurrentReads.RefuseStale(Caller, database, table);
         var handle = _databases.Require(database, 404);
         return new TableAccess(handle, CatalogOf(handle).Find(table) ?? throw DatabaseLookup.NoTable(database, table, 404), Caller);
     }
@@ -380,8 +381,12 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     TableDefinition IQueryScope.Table(DatabaseName database, TableName table) => Table(database, table, Grants.Read).Definition;
 
-    TableDefinition? IQueryScope.Find(DatabaseName database, TableName table) =>
-        Caller.On(database, table).Granted.HasFlag(Grants.Read) && _databases.Find(database) is { } handle ? CatalogOf(handle).Find(table) : null;
+    TableDefinition? IQueryScope.Find(DatabaseName database, TableName table)
+    {
+        if (!Caller.On(database, table).Granted.HasFlag(Grants.Read) || _databases.Find(database) is not { } handle) return null;
+        CurrentReads.RefuseStale(Caller, database, table);
+        return CatalogOf(handle).Find(table);
+    }
 
     bool IQueryScope.MayRead(DatabaseName database, TableDefinition table, string attribute) =>
         Caller.On(database, table.Name).MayRead(attribute, attribute == table.PrimaryKey) && !SecretAttributes.IsSecret(database, table.Name, attribute);

@@ -15,12 +15,19 @@ internal static class AgreementComposition
         var parts = all.Parts = new AgreementParts(databases, cluster.Others, clock, loggers.CreateLogger<AgreedTables>())
         {
             Wake = all.Wake,
+            MayAskForReadLeases = cluster.Consensus.MayAskForReadLeases,
+            MayGrantReadLeases = cluster.Consensus.MayGrantReadLeases,
             Voters = () => cluster.Consensus.OtherVoters,
             OlderMembers = () => tables.OlderMembers(),
         };
         node.Running.Services.ClusterTime = new ClusterTime(cluster.Others, clock, parts.Voters).OfMajorityAsync;
         var attached = new AttachedProposals(cluster.View, databases, cluster.Consensus, tables);
         cluster.Consensus.Register(AgreedTopic.Tables, () => all.Machine = new TablesMachine(parts), attached.RelayAsync);
+        var leases = new ReadLeaseMachine(all);
+        all.Leases = new ReadLeases(all, tables);
+        cluster.Consensus.Register(AgreedTopic.ReadLeases, () => leases, (asker, request, passOn, _) => leases.RelayAsync(asker, request, passOn));
+        cluster.Consensus.WriteReadLeases = all.Leases.WriteStatus;
+        cluster.Consensus.Leaving = all.Leases.StopAsync;
         cluster.AddAlarms(() => tables.Alarms(clock.NowMs));
         return (tables, new MemberPositions(all));
     }

@@ -102,6 +102,7 @@ internal sealed class OperationsComposition
                 databases, writes, node.Running.Jobs),
             new SqlOperation(data, Sql),
             new BlobOperations(data),
+            new ReadLeaseOperations(data),
             new RegistrationOperations(Version.Text),
             new ManualOperation(() => Dispatcher.Catalog),
             new FormerOperations(databases),
@@ -123,7 +124,7 @@ internal sealed class OperationsComposition
         _dispatcherOf = catalog => new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
         {
             Audit = authentication.Audit,
-            CatchUpAsync = data.CatchUpAsync,
+            Reads = data.CurrentReads,
             IsAlone = writes.IsAlone,
             Tables = new NamedTables(databases, settings.Memory),
         };

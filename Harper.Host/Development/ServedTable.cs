@@ -33,7 +33,7 @@ internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string
     public static ServedTable Of(JsonElement description)
     {
         var (name, key) = (description.GetProperty("name").ToString(), description.GetProperty("primary_key").ToString());
-        string[] rules = ["expiration", "residency", "sealed", "indexes", "full_text_indexes", "replicate", "consistency", "rows"];
+        string[] rules = ["expiration", "residency", "sealed", "indexes", "full_text_indexes", "replicate", "consistency", "read_leases", "rows"];
         if (Array.Find(rules, rule => Says(description, rule)) is { } own)
             throw new CommandFailure($"the table {name} has rules of its own ({own}), which a schema without them would change: write its schema by hand");
         var (fields, columns, sort) = (new List<string>(), new List<string>(), key);

@@ -37,7 +37,8 @@ internal sealed class GraphQlEndpoint(RequestFront front, RunningComponents comp
             if (type is null) throw new OperationError(406, $"GraphQL answers as {Strict} or {Plain}");
             var request = await GraphQlRequest.ReadAsync(context.Request, spoolFolder).ConfigureAwait(false);
             var seen = caller.IsNobody ? null : await front.EnterSessionAsync(context, SessionScope.All).ConfigureAwait(false);
-            if (CurrentRead.IsAsked(context.Request.Headers)) await data.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
+            caller = await data.CurrentReads.PrepareAsync(caller, CurrentRead.ModeOf(context.Request.Headers), null, context.RequestAborted)
+                .ConfigureAwait(false);
             using var session = data.Open(caller);
             session.Seen = seen?.Reads;
             session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";

@@ -1,3 +1,4 @@
+using Harper.Core.Agreement;
 using Harper.Core.Operations;
 using Microsoft.AspNetCore.Http;
 
@@ -8,11 +9,14 @@ internal static class CurrentRead
 {
     public const string Header = "X-Harper-Read";
 
+    public static bool IsAsked(IHeaderDictionary headers) => ModeOf(headers) == ReadMode.Current;
+
     /// <exception cref="OperationError">400: the header has another value, which must not pass for a current read.</exception>
-    public static bool IsAsked(IHeaderDictionary headers) => (string?)headers[Header] switch
+    public static ReadMode ModeOf(IHeaderDictionary headers) => (string?)headers[Header] switch
     {
-        null or "local" => false,
-        "current" => true,
+        null => ReadMode.Default,
+        "local" => ReadMode.Local,
+        "current" => ReadMode.Current,
         _ => throw OperationError.Bad($"{Header} must be 'current' or 'local'"),
     };
 }

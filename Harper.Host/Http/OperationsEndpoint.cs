@@ -158,7 +158,7 @@ internal sealed partial class OperationsEndpoint(
         named?.Check(context.Response, fields);
         var seen = refusal is null ? await front.EnterSessionAsync(context, front.Sessions.ScopeOf(fields)).ConfigureAwait(false) : null;
         if (seen?.Reads is { } reads) caller = caller with { Seen = reads };
-        if (refusal is null && CurrentRead.IsAsked(context.Request.Headers)) await dispatcher.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
+        if (refusal is null && CurrentRead.ModeOf(context.Request.Headers) is not ReadMode.Default and var mode) caller = caller with { ReadMode = mode };
         var answer = await (named?.Id is { } id
             ? named.RunAsync(context, Repeats, seen!, id.For(caller.User, body.Bytes.Span), fields,
                 ToItsEnd(fields, caller, context.Connection.RemoteIpAddress))

@@ -16,9 +16,9 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
         ["primaryKey", "indexed", "unique", "createdTime", "updatedTime", "expiresAt", "relationship", "computed", "enumerable", "allow", "fullText",
             "renamed", Core.Schema.AttributeDefaults.Field, GraphQlDecimals.Directive];
     private static readonly string[] OfTable =
-        ["table", "database", "schema", "expiration", "eviction", "scanInterval", "audit", "replicate", "replicateTo", "consistency"];
+        ["table", "database", "schema", "expiration", "eviction", "scanInterval", "audit", "replicate", "replicateTo", "consistency", "readLeases"];
     private static readonly string[] Numbers = ["expiration", "eviction", "scanInterval"];
-    private static readonly string[] Flags = ["audit", "replicate"];
+    private static readonly string[] Flags = ["audit", "replicate", "readLeases"];
 
     private readonly HashSet<string> _declared = [.. document.Definitions.OfType<GraphQLTypeDefinition>().Select(type => type.Name.StringValue)];
 

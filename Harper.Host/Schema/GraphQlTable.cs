@@ -55,6 +55,7 @@ internal static class GraphQlTable
             problems.Add($"type {typeName} makes no table: {Consistency.Choice}");
             return null;
         }
+        nested = ReadLeaseOption.AddTo(nested, GraphQlDirectives.Flag(directive, ReadLeaseOption.Argument));
         var stored = WithKey(attributes, key.Name).Select(attribute => GraphQlDecimals.Resolved(attribute, type, document, problems));
         var spec = new TableSpec(new TableName(name), key.Name, [.. stored])
         {

@@ -2,7 +2,7 @@ using Harper.Tests.Support;
 
 namespace Harper.Tests.Histories;
 
-internal enum Fault { Cut, Pause, Kill, Members, OneLink, Stall, KillAll }
+internal enum Fault { Cut, Pause, Kill, Members, OneLink, Stall, KillAll, Transfer }
 
 /// <summary>Does something to a cluster while clients use it, and undoes it once the nodes that can go on have done so.</summary>
 internal sealed class Faults(RecordedCluster cluster, Clients clients, Random random)
@@ -42,6 +42,11 @@ internal sealed class Faults(RecordedCluster cluster, Clients clients, Random ra
                 cluster.Nodes.Links.HoldAfter(random.Next(2000));
                 await clients.UntilOneFailsAsync();
                 cluster.Nodes.Links.Release();
+                break;
+            case Fault.Transfer:
+                await Wait.UntilAsync(
+                    async () => (await victim.RunAsync(new { operation = "transfer_leadership", node = others[0].Address })).Status == 200,
+                    $"{others[0].Address} leads");
                 break;
             case Fault.KillAll:
                 await Task.WhenAll(cluster.Members.Select(node => node.KillAsync()));

@@ -11,6 +11,7 @@ public sealed class RecordedCluster : IAsyncLifetime
 {
     private const string Schema = """
         type Agreed @table(consistency: "cluster") @export { id: ID @primaryKey value: String email: String @unique }
+        type Leased @table(consistency: "cluster", readLeases: true) @export { id: ID @primaryKey value: String email: String @unique }
         type Ordinary @table @export { id: ID @primaryKey value: String }
         """;
 

@@ -22,6 +22,9 @@ internal sealed class CuttableLinks : IAsyncDisposable
     private int _held;
     private volatile string? _silenced;
 
+    /// <summary>All bytes are delayed by half of this each way.</summary>
+    public int RoundTripMs { get; set; }
+
     public static string UrlOf(string address) => $"ws://{address}:{Port}";
 
     public void Open(string address)
@@ -113,18 +116,34 @@ internal sealed class CuttableLinks : IAsyncDisposable
     private async Task PumpAsync(Socket from, Socket to, (string Low, string High) pair)
     {
         var buffer = new byte[64 * 1024];
+        var delayed = Task.CompletedTask;
         try
         {
             while (await from.ReceiveAsync(buffer, _stopping.Token) is var count and > 0)
             {
                 if (Interlocked.Add(ref _left, -count) < 0 || _silenced == pair.Low || _silenced == pair.High) await HeldAsync();
-                for (var sent = 0; sent < count;) sent += await to.SendAsync(buffer.AsMemory(sent, count - sent), _stopping.Token);
+                if (RoundTripMs > 0 || !delayed.IsCompletedSuccessfully) delayed = SendLateAsync(delayed, to, buffer[..count]);
+                else await SendAsync(to, buffer.AsMemory(0, count));
             }
+
+            await delayed;
         }
         catch (Exception broken) when (broken is OperationCanceledException or SocketException or ObjectDisposedException)
         {
             // The other end is told by the socket that closes.
         }
+    }
+
+    private async Task SendLateAsync(Task earlier, Socket to, byte[] bytes)
+    {
+        await Task.Delay(RoundTripMs / 2, _stopping.Token);
+        await earlier;
+        await SendAsync(to, bytes);
+    }
+
+    private async Task SendAsync(Socket to, ReadOnlyMemory<byte> bytes)
+    {
+        while (!bytes.IsEmpty) bytes = bytes[await to.SendAsync(bytes, _stopping.Token)..];
     }
 
     private async Task HeldAsync()

@@ -29,6 +29,34 @@ internal sealed class NamedTables(IDatabaseDirectory databases, MemoryBudget mem
         }
     }
 
+    /// <summary>The tables whose records an operation returns. Null if they are not known before it runs.</summary>
+    public List<(DatabaseName Database, TableName Table)>? ReadBy(string operation, OperationFields fields)
+    {
+        try
+        {
+            if (fields.Raw("search_operation") is { Span: [(byte)'{', ..] } search)
+            {
+                fields = OperationFields.ParseObject(search);
+                operation = fields.Text("operation") ?? "";
+            }
+
+            if (operation == "sql")
+            {
+                var statement = SqlStatement.Parse(fields, memory);
+                return statement is { Target: not null, Named.Count: 1 } ? [] : statement.Named.ConvertAll(each => (each.Database, each.Table));
+            }
+
+            if (!operation.StartsWith("search_by_", StringComparison.Ordinal) && operation is not ("read_blob" or "export_records")) return [];
+            var database = (fields.Text("database") ?? fields.Text("schema")) is { } named ? new DatabaseName(named) : DatabaseName.Data;
+            return fields.Text("table") is { } table ? [(database, new TableName(table))] : null;
+        }
+        catch (Exception unreadable) when (unreadable is OperationError or JsonException or ArgumentException)
+        {
+            // The operation reports the mistake.
+            return null;
+        }
+    }
+
     private bool AreKnown(OperationFields fields, DatabaseName database, bool isInner)
     {
         if ((fields.Text("database") ?? fields.Text("schema")) is { } named) database = new DatabaseName(named);

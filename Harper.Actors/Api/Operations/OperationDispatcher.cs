@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net;
 using System.Text.Json;
+using Harper.Actors.Data;
 using Harper.Actors.Operations.Permissions;
 using Harper.Actors.Operations.Prepared;
 using Harper.Core.Agreement;
@@ -30,8 +31,7 @@ public sealed partial class OperationDispatcher(
 
     public OperationCatalog Catalog { get; } = catalog;
 
-    /// <summary>Waits until this node has all that the cluster has decided.</summary>
-    internal Func<CancellationToken, Task> CatchUpAsync { get; init; } = _ => Task.CompletedTask;
+    internal CurrentReads Reads { get; init; }
 
     internal AuditLog Audit { get; init; } = AuditLog.Off;
 
@@ -87,6 +87,7 @@ public sealed partial class OperationDispatcher(
         try
         {
             var entry = Catalog.Find(operation);
+            var mode = caller.ReadMode;
             caller = permissions.Resolve(caller, fields);
             var call = new OperationCall(entry.Name, fields.Has("impersonate") ? fields.Without("impersonate") : fields, caller, origin);
             if (log.IsEnabled(LogLevel.Information)) LogCalled(caller.User ?? caller.Node, OperationText.Of(ForLog(fields)));
@@ -95,7 +96,9 @@ public sealed partial class OperationDispatcher(
             if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated || IsAlone(), fields);
             if (origin != CallOrigin.Socket) UnsupportedFields.Refuse(entry.Name, fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
-            if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);
+            if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) mode = ReadMode.Current;
+            if (Reads.NeedPreparing(mode) && (origin != CallOrigin.Socket || mode == ReadMode.Current))
+                call = call with { Caller = await Reads.PrepareAsync(caller, mode, Tables?.ReadBy(entry.Name, fields), deadline.Token).ConfigureAwait(false) };
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);
             if (origin == CallOrigin.Socket || forwarding is null) return answer;
             return entry.Forwardable && fields.Flag("replicated")
@@ -132,7 +135,9 @@ public sealed partial class OperationDispatcher(
         try
         {
             UnsupportedFields.Refuse(entry.Name, fields);
-            return permissions.Check(entry, call) is null ? entry.Prepare(call) : null;
+            var prepared = permissions.Check(entry, call) is null ? entry.Prepare(call) : null;
+            prepared?.Reads = Reads;
+            return prepared;
         }
         catch (OperationError)
         {

@@ -30,7 +30,7 @@ internal sealed class ConsensusFeature : IConsensus
     private readonly MembershipView _view;
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<AgreedTopic, Func<IAgreedMachine>> _machines = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _canVote = new(), _isOlder = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _canVote = new(), _isOlder = new(), _lacksReadLeases = new();
     private readonly ConcurrentDictionary<AgreedTopic, RelayGuard?> _guards = new();
     private ConsensusParts? _parts;
     private volatile Started? _started;
@@ -69,6 +69,19 @@ internal sealed class ConsensusFeature : IConsensus
     public LeaderPlacement? Placement => _started?.Keeper.Placement;
 
     private Started Running => _started ?? Begin();
+
+    /// <inheritdoc cref="Agreement.AgreementParts.MayAskForReadLeases"/>
+    public bool MayAskForReadLeases() => !_lacksReadLeases.Any(peer => peer.Value && _view.Current.Plan.Find(peer.Key) is not null);
+
+    /// <inheritdoc cref="Agreement.AgreementParts.MayGrantReadLeases"/>
+    public bool MayGrantReadLeases() => MayAskForReadLeases() && (OtherVoters ?? []).All(_lacksReadLeases.ContainsKey);
+
+    /// <summary>Runs when the node is about to stop, while it can still reach the leader.</summary>
+    public Func<Task> Leaving { get; set; } = () => Task.CompletedTask;
+
+    public Action<Utf8JsonWriter> WriteReadLeases { get; set; } = _ => { };
+
+    public ILeadership? EnterLead() => _started?.Requests.EnterLead();
 
     public void Register(AgreedTopic topic, Func<IAgreedMachine> machine, RelayGuard? guard = null) => (_machines[topic], _guards[topic]) = (machine, guard);
 
@@ -112,7 +125,7 @@ internal sealed class ConsensusFeature : IConsensus
     }
 
     /// <summary>Called last before the node stops, so that the end of its sockets leaves no request of another node in doubt.</summary>
-    public Task TakeLeaveAsync() => _started?.Keeper.Fellows.TakeLeaveAsync() ?? Task.CompletedTask;
+    public Task TakeLeaveAsync() => _started is { } started ? Task.WhenAll(Leaving(), started.Keeper.Fellows.TakeLeaveAsync()) : Task.CompletedTask;
 
     /// <summary>What a node whose record says that it leaves still waits for; null: it is no voter any more. The leader takes it out by that record.</summary>
     public async Task<string?> HandOverVoteAsync(CancellationToken cancellation)
@@ -159,6 +172,7 @@ internal sealed class ConsensusFeature : IConsensus
     {
         if (_parts is { } parts && name.Announcement?.Capabilities.Contains(WireCapabilities.Seated) == true) ConsensusFolder.NoteGroup(parts.Folder);
         var canVote = name.Announcement?.Capabilities.Contains(WireCapabilities.Consensus) == true;
+        _lacksReadLeases[peer] = canVote && !name.Announcement!.Capabilities.Contains(WireCapabilities.ReadLeases);
         _isOlder[peer] = canVote && !name.Announcement!.Capabilities.Contains(WireCapabilities.Attached);
         if (_canVote.TryGetValue(peer, out var known) && known == canVote) return;
         _canVote[peer] = canVote;
@@ -170,6 +184,7 @@ internal sealed class ConsensusFeature : IConsensus
     public void WriteStatus(Utf8JsonWriter json)
     {
         if (_started is { } started) ConsensusReport.Write(json, started.Keeper);
+        WriteReadLeases(json);
     }
 
     public void AddMetrics(MetricReading reading)

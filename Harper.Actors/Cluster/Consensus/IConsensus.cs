@@ -8,6 +8,7 @@ internal enum AgreedTopic : byte
 {
     Locks = 1,
     Tables = 2,
+    ReadLeases = 3,
 }
 
 /// <summary>
@@ -33,6 +34,9 @@ internal interface IConsensus
 
     /// <summary>The voters of a version that cannot ask through a hub, and those whose version is not known yet.</summary>
     IEnumerable<NodeName> OlderVoters { get; }
+
+    /// <summary>For a request that this node answers without waiting. Null unless it leads. <see cref="ILeadership.Exit"/> must follow.</summary>
+    ILeadership? EnterLead();
 
     /// <summary>Begins to found or join the group, and returns at once. Founding takes seconds, so it should not wait for the first write.</summary>
     void Start();
@@ -96,6 +100,12 @@ internal interface ILeadership
     /// <summary>Returns when all entries that were committed before the call are applied here. A leader lease saves the round trip.</summary>
     /// <exception cref="NotLeadingException">The lead was lost.</exception>
     Task ConfirmReadAsync() => ConfirmAsync();
+
+    /// <summary>Whether <see cref="ConfirmReadAsync"/> would return at once.</summary>
+    bool IsCurrent => false;
+
+    /// <summary>Ends a request that began with <see cref="IConsensus.EnterLead"/>.</summary>
+    void Exit() { }
 
     /// <summary>Whether a commit has to wait for a follower outside the local network.</summary>
     bool IsQuorumDistant => false;

@@ -64,6 +64,15 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
         }
     }
 
+    /// <inheritdoc cref="IConsensus.EnterLead"/>
+    public ILeadership? EnterLead()
+    {
+        if (keeper.Raft?.Lead is not { } lead || keeper.Fault is not null || keeper.Delay is not null) return null;
+        if (lead.Enter()) return lead;
+        lead.Exit();
+        return null;
+    }
+
     /// <summary>Answers a call of another node.</summary>
     public async Task AnswerAsync(NodeName peer, VoterCall call, Unpacker from, Packer to)
     {
@@ -201,6 +210,10 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
             await keeper.Changes.RetireAsync(raft, lead, new NodeName(Encoding.UTF8.GetString(request.Span)), deadline).ConfigureAwait(false);
             return default;
         }
+
+        // A watch waits for long and changes nothing, so a handover does not wait for it.
+        if (topic == (byte)AgreedTopic.ReadLeases)
+            return await raft.Machines[AgreedTopic.ReadLeases].AnswerAsync(lead, asker, request, deadline).WaitAsync(deadline).ConfigureAwait(false);
 
         if (asker != keeper.Self) lead.Short.OnAskedByOther();
         var (requests, bytes) = (Interlocked.Increment(ref _requests), Interlocked.Add(ref _bytes, request.Length));

@@ -28,7 +28,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         var spec = new TableSpec(new TableName(table), primaryKey, attributes)
         {
             SchemaDefined = check.Flag("dynamic") != true && declared is not null,
-            NestedTypes = VectorDeclarations.AddTo(null, vectors),
+            NestedTypes = ReadLeaseOption.AddTo(VectorDeclarations.AddTo(null, vectors), check.Flag(ReadLeaseOption.Field)),
             ExpirationSeconds = check.Seconds("expiration"),
             Audit = check.Flag("audit") ?? true,
             Replicate = check.Flag("replicate"),

@@ -86,6 +86,9 @@ public static class WireCapabilities
     /// <summary>The node renames a table without a rewrite (ADR 47).</summary>
     internal const string TableRenames = "table-renames-1";
 
+    /// <summary>As the leader, the node grants read leases, and its writes wait for those of earlier leaders (ADR 50).</summary>
+    internal const string ReadLeases = "read-leases-1";
+
     /// <summary>Only some nodes say this: while it is attached, the node keeps every record of spread tables.</summary>
     internal const string KeepsAll = "keeps-all";
 
@@ -99,6 +102,6 @@ public static class WireCapabilities
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
         TypedPushdown,
         Schemas, PersonRoles, ReplicaRole, OnlineSchemas,
-        WriteIntents, TableRenames,
+        WriteIntents, TableRenames, ReadLeases,
     ];
 }

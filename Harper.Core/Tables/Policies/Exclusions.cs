@@ -76,6 +76,8 @@ internal static class Exclusions
             "The class at /{table} has code of its own for writes, so it takes no offline writes: write it while connected"),
         Refused(Uniqueness, "`@unique`", "a table that is not agreed",
             "Attribute '{name}' can be unique only if the cluster agrees on its table: give '{table}' consistency: \"cluster\""),
+        Refused(ReadLeases, "read leases", "a table that is not agreed",
+            "Read leases need a strongly consistent table: give '{table}' consistency \"cluster\", or leave the option out"),
         Refused(Rewriting, "a change by SQL that rewrites the rows of a table", "a table that is not agreed",
             "The rows of '{table}' would have to be rewritten, while a node that is away may still write them: create another table and copy them"),
         Refused(Locking, "`FOR UPDATE`, `LOCK TABLE` and `SERIALIZABLE`", "a table that is not agreed",

@@ -23,6 +23,7 @@ internal enum TableFeature
     OlderVoter,
     OneWayWrite,
     Uniqueness,
+    ReadLeases,
     Renaming,
     Rewriting,
     Locking,

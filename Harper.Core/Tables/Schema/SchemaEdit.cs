@@ -115,6 +115,9 @@ public abstract record SchemaEdit
 
     internal sealed record RenameAttribute(TableName Table, string Attribute, string To) : SchemaEdit;
 
+    /// <param name="Setting">Null: the table follows its database.</param>
+    internal sealed record SetReadLeases(TableName Table, bool? Setting) : SchemaEdit;
+
     /// <summary>Makes the table a spread one.</summary>
     /// <param name="Rule">Its new rule; null: it keeps the one that it has, if any.</param>
     public sealed record Spread(TableName Table, ResidencyRule? Rule) : SchemaEdit;

@@ -2,6 +2,7 @@ using Harper.Actors.Callers;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
+using Harper.Core.Identity;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
@@ -135,10 +136,13 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             return;
         }
         var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
-        if (CurrentRead.IsAsked(context.Request.Headers)) await data.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
+        var mode = CurrentRead.ModeOf(context.Request.Headers);
+        var reader = data.CurrentReads.NeedPreparing(mode)
+            ? await data.CurrentReads.PrepareAsync(caller, mode, TablesReadBy(resource, method), context.RequestAborted).ConfigureAwait(false)
+            : caller;
         writer.ChooseType(method is "GET" or "HEAD" or "QUERY" or "POST");
         var seen = await EnterSessionAsync(context, resource, caller).ConfigureAwait(false);
-        using var session = data.Open(caller);
+        using var session = data.Open(reader);
         session.Seen = seen?.Reads;
         session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
         writer.Reads = session;
@@ -160,6 +164,10 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         if (session.HasWrites) await session.CommitAsync(default, context.RequestAborted).ConfigureAwait(false);
         await writer.WriteAsync(answer, request.Conditions).ConfigureAwait(false);
     }
+
+    /// <summary>Null for the code of an application, which may read any table.</summary>
+    private static List<(DatabaseName, TableName)>? TablesReadBy(IResource resource, string method) =>
+        resource is not TableResource || resource.ShownTable is not { } table ? null : method is "GET" or "HEAD" or "QUERY" ? [table] : [];
 
     /// <summary>Code may use any database. A table refuses a stranger, who is not to learn when it was written.</summary>
     private ValueTask<RequestSession> EnterSessionAsync(HttpContext context, IResource resource, Caller caller) =>

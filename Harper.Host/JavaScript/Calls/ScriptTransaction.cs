@@ -48,7 +48,12 @@ internal sealed class ScriptTransaction(ScriptServices services, RuleBinding? of
     }
 
     private Snapshot SnapshotOf(Actors.Operations.Caller caller) =>
-        new(services.Data.Open((Request?.Data.Seen is { } seen ? caller with { Seen = seen } : caller).HeldTo(Rules)));
+        new(services.Data.Open(InRequest(caller).HeldTo(Rules)));
+
+    private Actors.Operations.Caller InRequest(Actors.Operations.Caller caller) =>
+        Request?.Data is { } data and ({ Seen: not null } or { Caller.StaleTables: not null })
+            ? caller with { Seen = data.Seen ?? caller.Seen, StaleTables = data.Caller.StaleTables }
+            : caller;
 
     /// <summary>Runs reads one after the other, because code may begin many at once and a session serves one thread.</summary>
     public Task<object?> InTurn(Func<Task<object?>> read)

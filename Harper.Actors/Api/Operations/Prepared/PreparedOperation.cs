@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Data;
 
 namespace Harper.Actors.Operations.Prepared;
 
@@ -10,6 +11,9 @@ public abstract class PreparedOperation
 {
     /// <summary>The name of the field that holds the list.</summary>
     public abstract string ListField { get; }
+
+    /// <summary>A read leaves the fast path while it would have to ask the leader.</summary>
+    internal CurrentReads Reads { get; set; }
 
     /// <summary>
     /// Runs the operation and writes its answer. A call that had to wait ends on the thread of a database's writer: see <see cref="Commit.WritersTurn"/>.

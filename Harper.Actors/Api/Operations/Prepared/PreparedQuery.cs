@@ -27,7 +27,7 @@ internal sealed class PreparedQuery(OperationCall first, string gap, Func<Operat
 
     public override async ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer)
     {
-        if (_isGivenUp) return false;
+        if (_isGivenUp || !Reads.AllowFastPath()) return false;
         _isGivenUp = true;
         using var paused = new CancellationTokenSource();
         using var body = new ShortBody();

@@ -48,13 +48,13 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
         var isAllowed = mode is null
             ? access.Permission.Granted.HasFlag(Grants.Read)
             : access.Permission.Granted.HasFlag(Grants.Insert | Grants.Update) && table.Definition.Allows(TableFeature.ShortRestWrite);
-        return isAllowed && access.Readable is null ? new PreparedRecord(table, access, mode, data.Writes, caller) : null;
+        return isAllowed && access.Readable is null ? new PreparedRecord(table, access, mode, data.Writes, caller) { Reads = data.CurrentReads } : null;
     }
 
     public override ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer) =>
         !table.IsCurrent || PathKey.TryParse(Key, table.Definition) is not { } key ? new(false)
         : mode is { } write ? TryWriteAsync(write, key, list)
-        : new(TryRead(key, answer));
+        : new(Reads.AllowFastPath(table.Database.Name, table.Definition.Name) && TryRead(key, answer));
 
     private bool TryRead(KeyName key, Utf8JsonWriter answer)
     {

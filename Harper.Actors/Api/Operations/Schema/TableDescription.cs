@@ -75,6 +75,7 @@ internal static class TableDescription
             rule.Json.WriteTo(json);
         }
         if (table.IsAgreed) json.WriteString(Consistency.Field, Consistency.Cluster);
+        if (ReadLeaseOption.TablesOf(database.Engine.Catalog).Contains(table.Name)) json.WriteBoolean(ReadLeaseOption.Field, true);
         if (table.Declaration is not null) json.WriteBoolean("defined_by_sql", true);
         if (table.Sealed) json.WriteBoolean("sealed", true);
         if (table.Replicate is null)

@@ -27,6 +27,8 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
 
     public ShortRounds Short { get; } = new(group, term, lost);
 
+    public bool IsCurrent => group.Log.Committed <= group.Machines.Applied && Short.HasLease();
+
     public bool IsQuorumDistant => Short.IsQuorumDistant;
 
     public CancellationToken Lost => lost;

@@ -51,6 +51,11 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
     /// <summary>The session of the request, for reads of routed tables; null: it has none, or the node has no such table.</summary>
     internal Callers.SessionReads? Seen { get; init; }
 
+    internal Core.Agreement.ReadMode ReadMode { get; init; }
+
+    /// <summary>The leased tables that the request must not read, because this node could not make sure that they are current.</summary>
+    internal IReadOnlySet<(DatabaseName Database, TableName Table)>? StaleTables { get; init; }
+
     public bool IsNobody => User is null && !SuperUser && Node is null;
 
     /// <summary>What the caller may do with a table, and which attributes of its records it sees.</summary>

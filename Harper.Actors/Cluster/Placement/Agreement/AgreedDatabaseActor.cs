@@ -71,6 +71,7 @@ internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
     {
         while (_all.Due[_name].TryDequeue(out var rounds)) Own(rounds, rounds.RunAsync());
         Apply();
+        if (_all.Leases?.Find(_name) is { } holder && !_running.Contains(holder) && holder.IsWanted) Own(holder, holder.RunAsync(_stopping.Token));
         if (Environment.TickCount64 >= Volatile.Read(ref _asksAt) && !_running.Contains(nameof(AskForDropsAsync)))
             Own(nameof(AskForDropsAsync), AskForDropsAsync(_stopping.Token));
         if (Environment.TickCount64 >= Volatile.Read(ref _comparesAt) && !_running.Contains(nameof(CompareAsync)))

@@ -24,6 +24,9 @@ internal sealed class AgreedDatabases(IConsensus consensus, IDatabaseDirectory d
     /// <summary>Set while the node is put together.</summary>
     public AgreementParts Parts { get; set; } = null!;
 
+    /// <summary>Set while the node is put together.</summary>
+    public ReadLeases? Leases { get; set; }
+
     /// <summary>That of the log which is open now; null: this node has none.</summary>
     public TablesMachine? Machine { get; set; }
 

@@ -34,7 +34,9 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     private UnmarkedDrops Unmarked => LazyInitializer.EnsureInitialized(ref field, () => new UnmarkedDrops(actors.Parts));
 
-    public ClusterLocks Locks { get; } = new(actors.Consensus, actors.Databases, actors.View);
+    public ClusterLocks Locks { get; } = new(actors.Consensus, actors.Databases, actors.View, () => actors.Machine);
+
+    public ReadLeases Leases => actors.Leases!;
 
     /// <inheritdoc cref="TablesMachine.LockWaiters"/>
     public int LockWaiters => actors.Machine?.LockWaiters ?? 0;
@@ -81,7 +83,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     /// <summary>Returns when this node has everything that was decided before the call, in all databases.</summary>
     public Task CatchUpAsync(CancellationToken cancellation) =>
-        Task.WhenAll(databases.All.Where(database => database.Engine.Catalog.HasAgreedTables).Select(database => CatchUpAsync(database, cancellation)));
+        Task.WhenAll(databases.All.Where(database => database.Engine.Catalog.HasAgreedTables && !Leases.CoverAll(database.Name))
+            .Select(database => CatchUpAsync(database, cancellation)));
 
     public async Task CatchUpAsync(IDatabaseHandle database, CancellationToken cancellation)
     {
@@ -160,6 +163,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     {
         if (!database.Engine.Catalog.HasAgreedTables) return;
         consensus.Start();
+        Leases.OnSchemaChanged(database);
         actors.Wake(database.Name);
     }
 
@@ -186,6 +190,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         Verdict verdict;
         try
         {
+            Locks.CountRequest();
             var hubs = AgreedFlows.HubsFor(view, database, proposal);
             verdict = Verdict.Read((await consensus.AskLeaderAsync(AgreedTopic.Tables, bytes, cancellation, hubs).ConfigureAwait(false)).Span);
         }

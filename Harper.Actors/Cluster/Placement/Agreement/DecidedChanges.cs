@@ -38,6 +38,8 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     /// <summary>Null: nothing was decided yet.</summary>
     public Decision? Last => Volatile.Read(ref _last);
 
+    public ReadLeaseRecord Leases { get; private set; } = ReadLeaseRecord.None;
+
     public bool IsApplying => !_applying.IsCompleted;
 
     public int Waiting => _waiting.Count;
@@ -52,6 +54,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     {
         lock (_gate)
         {
+            Leases = ReadLeaseRecord.In(decision) ?? Leases;
             if (decision.Basis != (_last?.Last ?? default)) return;
             Note(decision);
             Add(decision);
@@ -87,8 +90,9 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
         lock (_gate)
         {
             ForgetApplied(databases.Find(name));
+            var names = Leases.Holders.IsEmpty ? _names.Repeats : Leases.After(_names.Repeats);
             return _last is null ? []
-                : [.. _waiting, (_last with { Basis = _last.Last, Names = _names.Repeats, Forgotten = _names.Newest, Drops = Drops }).With([])];
+                : [.. _waiting, (_last with { Basis = _last.Last, Names = names, Forgotten = _names.Newest, Drops = Drops }).With([])];
         }
     }
 
@@ -105,6 +109,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
             }
 
             _last = last;
+            Leases = (last is null ? null : ReadLeaseRecord.In(last)) ?? ReadLeaseRecord.None;
         }
     }
 

@@ -5,8 +5,11 @@ using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Constraints;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Agreement;
@@ -37,6 +40,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
 
     public bool IsLeading => !lead.Lost.IsCancellationRequested;
 
+    public LeaderReadLeases Leases => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, decided, this, parts));
+
     public long Count { get; private set; }
 
     public int WaitingWrites => _waiting.Count;
@@ -57,6 +62,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     /// <summary>A write that needs an incomplete index waits here, outside the rounds, for a part of its deadline.</summary>
     public async Task<Verdict> DecideAsync(Proposal proposal, CancellationToken cancellation)
     {
+        // Waiting for lease holders here lets writes to other tables pass.
+        using var invalidated = Leases.AreInUse ? await Leases.InvalidateAsync(WrittenBy(proposal)).ConfigureAwait(false) : null;
         for (var began = Stopwatch.GetTimestamp(); ;)
         {
             var database = parts.Databases.Find(decided.Name);
@@ -68,6 +75,9 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
                 return verdict;
         }
     }
+
+    private static IEnumerable<TableName> WrittenBy(Proposal proposal) =>
+        proposal.Request.Writes.Where(write => write.Mode is not (WriteMode.Check or WriteMode.Publish)).Select(write => write.Table);
 
     private async Task<Verdict> DecideOnceAsync(Proposal proposal, CancellationToken cancellation)
     {
@@ -133,7 +143,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
 
         // The next database of this name begins empty, and must not wait for changes that only an absent node still has.
         var last = isAll ? new Stamp(0, AgreedOrigin.Of(Guid.NewGuid())) : basis;
-        await AppendAsync(new Decision(decided.Name, basis, last, _group, 0) { Drops = drops }.With([])).ConfigureAwait(false);
+        var invalidated = await Leases.InvalidateAsync([HiddenTables.Schema]).ConfigureAwait(false);
+        await AppendAsync(new Decision(decided.Name, basis, last, _group, 0) { Drops = drops }.With([]), invalidated).ConfigureAwait(false);
         drop.TrySetResult(Verdict.Current(last, decided.Drops));
     }
 
@@ -194,7 +205,11 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         if (decision.Names.Any(named => named.Name.IsInDoubt)) decision = decision with { Time = (long)now };
         var hasEntry = !drafted.Transactions.IsEmpty || !decision.Names.IsEmpty;
         if (hasEntry) decision = decision.With(drafted.Transactions);
-        var answering = AnswerAsync(round, drafted, last, hasEntry ? AppendAsync(decision) : ConfirmAsync(last));
+
+        // Only the dry run knows the tables that cascades have changed.
+        var changed = drafted.Transactions.SelectMany(transaction => transaction.Changes).Where(change => change.Kind != ChangeKind.Message);
+        var invalidated = await Leases.InvalidateAsync(changed.Select(change => change.Table)).ConfigureAwait(false);
+        var answering = AnswerAsync(round, drafted, last, hasEntry ? AppendAsync(decision, invalidated) : ConfirmAsync(last));
         if (overlaps) _pipeline.Add(database, decision, drafted.Transactions, answering);
         else await answering.ConfigureAwait(false);
     }
@@ -308,7 +323,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         var beginning = new Stamp(0, AgreedOrigin.Of(Guid.NewGuid()));
         try
         {
-            await AppendAsync(new Decision(decided.Name, basis, beginning, _group, 0).With([])).ConfigureAwait(false);
+            var invalidated = await Leases.InvalidateAsync([HiddenTables.Schema]).ConfigureAwait(false);
+            await AppendAsync(new Decision(decided.Name, basis, beginning, _group, 0).With([]), invalidated).ConfigureAwait(false);
         }
         catch (UndecidedException)
         {
@@ -317,9 +333,9 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         }
     }
 
-    private async Task AppendAsync(Decision decision)
+    private async Task AppendAsync(Decision decision, IDisposable? invalidated)
     {
-        await lead.AppendAsync(AgreedTopic.Tables, decision.Bytes).ConfigureAwait(false);
+        using (invalidated) await lead.AppendAsync(AgreedTopic.Tables, decision.Bytes).ConfigureAwait(false);
 
         // After a change of the lead, decisions of the next leader may have been applied along with this one.
         if (!IsDecided(decision.Last) && IsLeading) throw new UndecidedException("another decision came in between");

@@ -24,6 +24,12 @@ internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes O
     /// <summary>The other voters; null: this node is none.</summary>
     public Func<IEnumerable<NodeName>?> Voters { get; init; } = () => null;
 
+    /// <summary>Whether no member is known to run a release without read leases.</summary>
+    public Func<bool> MayAskForReadLeases { get; init; } = () => false;
+
+    /// <summary>Whether every node that could lead next is known to respect read leases.</summary>
+    public Func<bool> MayGrantReadLeases { get; init; } = () => false;
+
     /// <inheritdoc cref="AgreedTables.OlderMembers"/>
     public Func<List<NodeName>> OlderMembers { get; init; } = () => [];
 }
@@ -56,8 +62,14 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
     public async Task<ReadOnlyMemory<byte>> AnswerAsync(ILeadership lead, NodeName asker, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        if (LockCall.Read(request.Span) is { } call) return (await LockAsync(lead, call, cancellation).ConfigureAwait(false)).Write();
+        if (LockCall.Read(request.Span) is { } call)
+        {
+            if (call.Request.Step is not (LockStep.Keep or LockStep.Reclaim)) lead.NoteWork(asker);
+            return (await LockAsync(lead, call, cancellation).ConfigureAwait(false)).Write();
+        }
+
         var proposal = Proposal.Read(request.Span, _shapes);
+        if (proposal.Purpose == ProposalPurpose.Judge) lead.NoteWork(asker);
         if (proposal.Purpose == ProposalPurpose.ListDrops) return Verdict.Current(default, Find(proposal.Database)?.Drops ?? []).Write();
         if (proposal is not { Purpose: ProposalPurpose.Judge, Tables.IsEmpty: true, Request.Locks: null })
         {
@@ -76,8 +88,39 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     {
         LocksOf(lead).Sweep();
         foreach (var database in parts.Databases.All) ResolverOf(lead).Wake(database);
+        foreach (var (name, decided) in _decided)
+            if (!decided.Leases.Tables.IsEmpty) _ = ReadLeasesOf(lead, name).TendAsync();
         return Task.WhenAll(_sequences.GetOrCreateValue(lead).Values.Select(sequences => sequences.TendAsync()));
     }
+
+    public bool TryExport(ILeadership lead, out ReadOnlyMemory<byte> state) => LocksOf(lead).TryExport(out state);
+
+    public async Task PrepareToLeadAsync(CancellationToken cancellation)
+    {
+        await _time.OfMajorityAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        foreach (var (name, decided) in _decided)
+        {
+            if (decided.Last?.Last is not { Version: > 0 } last) continue;
+            decided.Apply();
+            var isReady = parts.Databases.Find(name) is { Engine.Positions.IsFirstCopyRunning: false } database
+                && await database.WaitForVersionAsync(last, TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
+            if (!isReady) throw new VoterLinkException($"it is still catching up with database '{name}'");
+        }
+    }
+
+    public LeaderReadLeases ReadLeasesOf(ILeadership lead, DatabaseName database) => RoundsOf(lead, database).Leases;
+
+    /// <summary>Answers a call of this node that need not wait. After null, the same call is sent the usual way.</summary>
+    public LockGrant? TryAnswer(ILeadership lead, LockCall call)
+    {
+        var (database, request) = call;
+        if (request is not { Step: LockStep.Take, Draw: null, Wait: not LockWait.Skip, Wanted.IsEmpty: false }) return null;
+        return LocksOf(lead).TryGrant(request) is { } granted && TryReadIndex(lead, database) is { } index ? granted with { Index = index } : null;
+    }
+
+    /// <summary>Null if the read has to wait for a majority or for a round.</summary>
+    public ReadIndex? TryReadIndex(ILeadership lead, DatabaseName database) => !lead.IsCurrent ? null
+        : Find(database) is { Last: not null } decided ? decided.ReadIndexIn(lead.Group) : ReadIndex.None;
 
     /// <summary>The grant names the last decision, so that its holder reads what the one before has written.</summary>
     private async ValueTask<LockGrant> LockAsync(ILeadership lead, LockCall call, CancellationToken cancellation)

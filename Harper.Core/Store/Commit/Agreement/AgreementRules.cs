@@ -39,6 +39,7 @@ internal static class AgreementRules
         var now = table.Definition;
         if (!spec.IsAgreed && !now.IsAgreed)
         {
+            if (ReadLeaseOption.Of(now) == true) return Invalid(ReadLeaseOption.NeedsConsistency(now.Name.Value));
             return now.Attributes.FirstOrDefault(attribute => attribute.IsUnique) is not { } unique ? null : Invalid(
                 Exclusions.WordsOf(TableFeature.Uniqueness, now.Name.Value, unique.Name));
         }

@@ -53,6 +53,7 @@ internal static class DeclaredEdits
         SchemaEdit.RenameAttribute rename => rename.Table,
         SchemaEdit.AddIndex index => index.Table,
         SchemaEdit.WantIndex index => index.Table,
+        SchemaEdit.SetReadLeases set => set.Table,
         SchemaEdit.WidenType widen => widen.Table,
         _ => null,
     };

@@ -49,6 +49,7 @@ internal static class SchemaResolution
         SchemaEdit.RenameAttribute rename =>
             group.State.Tables.TryGetValue(rename.Table, out var renamed) ? RenameEdits.Apply(group, renamed, rename) : NoTable(group, rename.Table),
         SchemaEdit.Spread spread => WithTable(group, spread.Table, table => ResidencyResolution.Spread(group, table, spread.Rule)),
+        SchemaEdit.SetReadLeases set => WithTable(group, set.Table, table => TableRules.SetReadLeases(group, table, set.Setting)),
         SchemaEdit.JoinRouting join => WithTable(group, join.Table, table => RoutingResolution.Join(group, table)),
         SchemaEdit.Route route => WithTable(group, route.Table, table =>
         {

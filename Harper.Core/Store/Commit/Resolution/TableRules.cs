@@ -23,9 +23,14 @@ internal static class TableRules
     }
 
     /// <param name="value">Null: the attribute has none.</param>
-    public static void SetDefault(CommitGroup group, TableState table, string attribute, System.Text.Json.JsonElement? value)
+    public static void SetDefault(CommitGroup group, TableState table, string attribute, System.Text.Json.JsonElement? value) =>
+        SetNested(group, table, AttributeDefaults.With(table.Definition.NestedTypes, attribute, value));
+
+    public static void SetReadLeases(CommitGroup group, TableState table, bool? setting) =>
+        SetNested(group, table, ReadLeaseOption.AddTo(table.Definition.NestedTypes, setting));
+
+    private static void SetNested(CommitGroup group, TableState table, string? nested)
     {
-        var nested = AttributeDefaults.With(table.Definition.NestedTypes, attribute, value);
         if (nested == table.Definition.NestedTypes) return;
         TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { NestedTypes = nested } });
         NoteChange(group, table);

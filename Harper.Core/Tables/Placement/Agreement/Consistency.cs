@@ -2,6 +2,15 @@ using Harper.Core.Operations;
 
 namespace Harper.Core.Agreement;
 
+/// <summary>How current a request's reads of strongly consistent tables must be.</summary>
+internal enum ReadMode : byte
+{
+    /// <summary>Tables with read leases are linearizable, and the others are read as this node has them.</summary>
+    Default,
+    Local,
+    Current,
+}
+
 /// <summary>The word by which a table, or a read, asks for agreement.</summary>
 internal static class Consistency
 {

@@ -59,6 +59,9 @@ internal sealed record DatabaseDeclaration() : Declaration("")
     /// <summary>That of the tables whose statements name none.</summary>
     public TablePlacement Placement { get; init; } = TablePlacement.Agreed;
 
+    /// <inheritdoc cref="ReadLeaseOption"/>
+    public bool? ReadLeases { get; init; }
+
     /// <summary>
     /// The database whose connections list it as a schema. That is itself after CREATE DATABASE; null: it belongs with the databases that SQL has not made.
     /// </summary>

@@ -27,6 +27,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     /// <summary>REST, GraphQL and MQTT serve it under its name.</summary>
     public bool IsExported { get; init; }
 
+    /// <summary>Null: the setting of the database applies.</summary>
+    public bool? ReadLeases { get; init; }
+
     public TableLife Life { get; init; } = TableLife.None;
 
     /// <summary>The hidden table that gathers rows for <see cref="Declaration.Name"/>; null: this declares that table itself.</summary>

@@ -107,6 +107,7 @@ internal sealed class RowConsequences
     {
         Comment = null,
         IsExported = false,
+        ReadLeases = null,
         Columns = [.. table.Columns.Select(column => column with { Comment = null })],
         Indexes = table.Indexes.RemoveAll(index => !index.IsUnique),
     }).ToText();

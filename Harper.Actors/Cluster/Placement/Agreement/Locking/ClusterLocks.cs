@@ -10,27 +10,76 @@ using Harper.Core.Operations;
 namespace Harper.Actors.Agreement;
 
 /// <summary>Sends the lock requests and read index requests of this node to the leader. Any thread may use it.</summary>
-internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory databases, MembershipView view)
+internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory databases, MembershipView view, Func<TablesMachine?> machine)
 {
     private static readonly TimeSpan ArrivalDeadline = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<DatabaseName, SharedRequest<LockGrant>> _reads = new();
+    private volatile DatabaseHandle? _inUse;
+    private long _requests;
 
     /// <inheritdoc cref="IConsensus.IsLeaderDistant"/>
     public bool IsLeaderDistant => consensus.IsLeaderDistant;
 
     /// <summary>False: the cluster has decided nothing that could concern this node.</summary>
-    public bool AreInUse => databases.All.Any(database => database.Engine.Catalog.HasAgreedTables) || consensus.OtherVoters is not null;
+    public bool AreInUse => _inUse is { IsOpen: true, Engine.Catalog.HasAgreedTables: true }
+        || (_inUse = databases.All.FirstOrDefault(database => database.Engine.Catalog.HasAgreedTables) as DatabaseHandle) is not null
+        || consensus.OtherVoters is not null;
+
+    /// <summary>How many reads, lock requests and commits this node has sent to the leader. Renewals do not count.</summary>
+    public long Requests => Volatile.Read(ref _requests);
 
     /// <inheritdoc cref="IConsensus.IsCutOff"/>
     public bool IsCutOff => consensus.IsCutOff;
 
+    /// <summary>Whether this node holds the leader lease and has applied all commits of a database, so that a read need not wait.</summary>
+    /// <param name="isWork">On another node the read would be a request, so it counts for the placement of the leader.</param>
+    public bool IsCurrentHere(DatabaseName name, bool isWork = false)
+    {
+        if (consensus.EnterLead() is not { } lead) return false;
+        try
+        {
+            if (isWork) lead.NoteWork(view.Settings.Self);
+            return machine()?.TryReadIndex(lead, name) is { } index && Has(name, index);
+        }
+        finally
+        {
+            lead.Exit();
+        }
+    }
+
+    public void CountRequest() => Interlocked.Increment(ref _requests);
+
+    public bool Has(DatabaseName name, ReadIndex index)
+    {
+        if (index.Last.Version <= 0) return true;
+        if (databases.Find(name) is not { } database) return false;
+        foreach (var drop in index.Drops)
+            if (drop.IsDueIn(database.Engine.Catalog)) return false;
+        return database.VersionOf(index.Last.Origin) >= index.Last.Version;
+    }
+
     /// <exception cref="OperationError">One of <see cref="LockRefusals"/>, or 503.</exception>
     public Task<LockGrant> AskAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
     {
+        if (request.Step == LockStep.Take && TryAnswerHere(new LockCall(database, request)) is { } grant) return Task.FromResult(grant);
         if (request is not { Step: LockStep.Read, Wanted.IsEmpty: true, WantsCounters: false } || IsLeaderDistant || databases.Find(database) is null)
             return SendAsync(new LockCall(database, request), cancellation);
         return _reads.GetOrAdd(database, static (name, locks) => locks.ReadsOf(name), this).SendAsync().WaitAsync(cancellation);
+    }
+
+    private LockGrant? TryAnswerHere(LockCall call)
+    {
+        if (consensus.EnterLead() is not { } lead) return null;
+        try
+        {
+            lead.NoteWork(view.Settings.Self);
+            return machine()?.TryAnswer(lead, call);
+        }
+        finally
+        {
+            lead.Exit();
+        }
     }
 
     private SharedRequest<LockGrant> ReadsOf(DatabaseName database) =>
@@ -38,6 +87,7 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
 
     private async Task<LockGrant> SendAsync(LockCall call, CancellationToken cancellation)
     {
+        if (call.Request.Step != LockStep.Keep) CountRequest();
         var answer = await consensus.AskLeaderAsync(AgreedTopic.Tables, call.Write(), cancellation, MayForward).ConfigureAwait(false);
         return LockGrant.Read(answer.Span);
 
@@ -45,9 +95,11 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
     }
 
     /// <summary>Returns when this node has all that the leader had decided when it answered.</summary>
-    public async Task AwaitDecisionsAsync(DatabaseName name, ReadIndex answer, CancellationToken cancellation)
+    public Task AwaitDecisionsAsync(DatabaseName name, ReadIndex answer, CancellationToken cancellation) =>
+        Has(name, answer) ? Task.CompletedTask : WaitForAsync(name, answer, cancellation);
+
+    private async Task WaitForAsync(DatabaseName name, ReadIndex answer, CancellationToken cancellation)
     {
-        if (answer.Last.Version <= 0) return;
         IDatabaseHandle? database;
         for (var began = Stopwatch.GetTimestamp(); (database = databases.Find(name)) is null; await Task.Delay(10, cancellation).ConfigureAwait(false))
             if (Stopwatch.GetElapsedTime(began) > ArrivalDeadline) throw Behind();

@@ -90,6 +90,23 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         return new LockGrant(ReadIndex.None) { IsServed = true, Term = lead.Term, HasCredit = hasCredit, Groups = session.TakenGroups };
     }
 
+    /// <summary>Grants locks that are free. After null, <see cref="AskAsync"/> answers the same request.</summary>
+    public LockGrant? TryGrant(LockRequest request)
+    {
+        lock (_gate)
+        {
+            if (!_sessions.CanGrantAtOnce(request, NowMs)) return null;
+            foreach (var writes in _admitted)
+            {
+                foreach (var wanted in request.Wanted)
+                    if (writes.Excludes(wanted)) return null;
+            }
+
+            if (_sessions.Ask(request, NowMs, out var session) is { } refusal) throw refusal.ToError();
+            return new LockGrant(ReadIndex.None) { IsServed = true, Term = lead.Term, HasCredit = _sessions.TryGiveCredit(session, request) };
+        }
+    }
+
     /// <inheritdoc cref="LockSessions.TryAdd"/>
     public bool TryAdd(LockRequest granted, ImmutableArray<WantedLock> batch)
     {

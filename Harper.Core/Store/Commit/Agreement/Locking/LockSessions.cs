@@ -96,6 +96,15 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
         return true;
     }
 
+    /// <summary>Whether a new request would get its locks without standing in a queue.</summary>
+    public bool CanGrantAtOnce(LockRequest request, long nowMs)
+    {
+        if (nowMs < opensAtMs || !_sessions.TryGetValue(request.Session, out var session) || request.Number <= session.Number) return false;
+        foreach (var wanted in request.Wanted)
+            if (wanted.StopsWriters || !Queues.IsFree(session, wanted)) return false;
+        return true;
+    }
+
     /// <summary>Adds a batch to a request that was just granted, if all of its locks are free.</summary>
     public bool TryAdd(LockRequest granted, ImmutableArray<WantedLock> batch, long nowMs)
     {

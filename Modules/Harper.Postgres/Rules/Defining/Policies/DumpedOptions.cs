@@ -31,7 +31,7 @@ internal static class DumpedOptions
             throw PgError.NotServed($"taking the residency of \"{table.Name}\" from a dump", $"{remedy}; or have it on all nodes, with --no-comments");
         if (dumped.Placement != table.Placement)
             draft.Notices.Add(("01000", $"\"{table.Name}\" had another consistency when it was dumped: to keep that, {remedy}"));
-        return table with { IsExported = dumped.IsExported, Comment = start == 0 ? null : comment[..(start - 1)] };
+        return table with { IsExported = dumped.IsExported, ReadLeases = dumped.ReadLeases, Comment = start == 0 ? null : comment[..(start - 1)] };
     }
 
     /// <summary>A dump says nothing of an agreed table, so that it stays equal to PostgreSQL's. Its load cannot tell which tables were agreed.</summary>
@@ -50,5 +50,6 @@ internal static class DumpedOptions
         if (!table.IsAgreed) yield return $"{Consistency.Field} = eventual";
         if (table.Residency is { Rule: var rule } && rule != Residency.ResidencyRule.Unset) yield return $"residency = {StoredText.Literal(rule.Json)}";
         if (table.Declaration is { IsExported: true }) yield return "export = true";
+        if (ReadLeaseOption.Of(table) is { } leases) yield return $"{ReadLeaseOption.Field} = {(leases ? "true" : "false")}";
     }
 }

@@ -20,6 +20,7 @@ internal static class TableOptions
         foreach (var (name, value) in options.Where(option => !Array.Exists(OfFiles, own => option.Name.StartsWith(own, StringComparison.Ordinal))))
         {
             table = name == Export ? table with { IsExported = value is not null && PgText.Truth(value) }
+                : name == ReadLeaseOption.Field ? table with { ReadLeases = value is null ? null : PgText.Truth(value) }
                 : name is not (Consistency.Field or Residency) ? throw PgError.BadArgument($"unrecognized parameter \"{SqlText.Short(name)}\"")
                 : isNew ? table with { Placement = With(table.Placement, name, value) }
                 : throw PgError.NotServed($"changing the {name} of a table", "create another one, and fill it with INSERT");
@@ -28,9 +29,10 @@ internal static class TableOptions
         return table;
     }
 
-    /// <summary>The options of ALTER DATABASE SET hold for the tables that are made afterwards.</summary>
+    /// <summary>The placement options of ALTER DATABASE SET hold for the tables that are made afterwards.</summary>
     public static DatabaseDeclaration Applied(DatabaseDeclaration database, PgOption option) =>
-        option.Name is OfDatabase + Consistency.Field or OfDatabase + Residency
+        option.Name == OfDatabase + ReadLeaseOption.Field ? database with { ReadLeases = option.Value is null ? null : PgText.Truth(option.Value) }
+        : option.Name is OfDatabase + Consistency.Field or OfDatabase + Residency
             ? database with { Placement = With(database.Placement, option.Name[OfDatabase.Length..], option.Value) }
             : throw PgError.NotServed($"ALTER DATABASE SET {SqlText.Short(option.Name)}", "set it in the connection");
 
@@ -41,6 +43,7 @@ internal static class TableOptions
         if (table.ForeignKeys.FirstOrDefault(key => !schema.Table(key.Table)!.Placement.IsByCluster) is { } toOrdinary)
             throw Refused("a foreign key to", toOrdinary.Table);
         if (table.Placement.IsByCluster) return;
+        if (table.ReadLeases == true) throw Refused("read leases for", table.Name);
         if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table.Name);
         if (table.Columns.Any(column => column.MayDraw))
             throw Refused("a serial or an identity in", table.Name);
