@@ -156,7 +156,7 @@ public sealed class ReadLeaseSpecs(Regions regions) : IClassFixture<Regions>
     public async Task A_leaf_should_hold_a_lease_through_its_hub()
     {
         var (leader, follower, _) = await CreateAsync();
-        var leaf = regions.Nodes.Start(("REPLICATION_ROLE", "leaf"));
+        var leaf = regions.Nodes.Start(("REPLICATION_HUBS", follower.Address));
         await leaf.WaitUntilAnsweringAsync();
         await leaf.CallAsync(LinkedNodes<LocalNode>.Introduction(follower));
         await UntilHeldAsync(leaf);

@@ -52,6 +52,17 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
         return _drawn.TryGetValue(sequence.Id, out var last) && last.Stored == stored ? last.Own : stored;
     }
 
+    /// <summary>Whether the next value of the sequence needs a request to the leader.</summary>
+    public bool MustAsk(SequenceIn sequence) => !_cached.ContainsKey(sequence.Id) && IsCommitted(sequence);
+
+    /// <summary>Keeps the values that have come with a lock grant for the next <see cref="DrawAsync"/>.</summary>
+    public void Keep(SequenceIn sequence, IReadOnlyList<long> values)
+    {
+        if (values.Count == 0) return;
+        _cached[sequence.Id] = new Queue<long>(values);
+        _drawn[sequence.Id] = (new SequenceCounter(values[^1], IsGiven: true), CounterOf(sequence));
+    }
+
     /// <returns>Fewer values if the sequence has no more.</returns>
     public async ValueTask<List<long>> DrawAsync(SequenceIn sequence, int count, CancellationToken cancellation)
     {

@@ -25,24 +25,35 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
     private Track? _last;
 
     /// <summary>Runs until the values that the run has used are those that the cluster gives. A run must have no lasting effect.</summary>
-    public async Task<T> RunAsync<T>(Func<Task<T>> run, CancellationToken cancellation)
+    public Task<T> RunAsync<T>(Func<Task<T>> run, CancellationToken cancellation) => RunAsync(run, locks: null, cancellation);
+
+    /// <param name="locks">Those of a write, which must have its table before it draws.</param>
+    public async Task<T> RunAsync<T>(Func<Task<T>> run, PgStatementLocks? locks, CancellationToken cancellation)
     {
         for (var runs = 0; runs < MostRuns; runs++)
         {
-            foreach (var track in _tracks.Values) track.BeginRun();
+            foreach (var (id, track) in _tracks)
+            {
+                // The declaration may have changed since a run that drew nothing.
+                if (!track.HasDecided) _tracks.Remove(id);
+                track.BeginRun();
+            }
+
             _last = null;
             T result;
             try
             {
                 result = await run().ConfigureAwait(false);
             }
-            catch (OperationError error) when (error.Sql is { State: ['2', ..] })
+            catch (OperationError error) when (error.Sql is { State: ['2', ..] } && locks is not { IsDeferred: true })
             {
                 // As in PostgreSQL a row that fails has used up its values. It may also have failed only for a value that is not its own.
                 if (await ConfirmAsync(cancellation).ConfigureAwait(false)) throw;
                 continue;
             }
 
+            if (locks is { IsDeferred: true } && _tracks.Values.FirstOrDefault() is { } first)
+                await locks.DrawWithLocksAsync(first.Sequence, first.Guesses).ConfigureAwait(false);
             if (await ConfirmAsync(cancellation).ConfigureAwait(false)) return result;
         }
 
@@ -128,6 +139,12 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
 
         /// <summary>Null: the run has given <c>currval</c> no value.</summary>
         public long? Current { get; private set; }
+
+        public bool HasDecided => _decided > 0;
+
+        /// <summary>The values that the run has assumed. Empty if it has also set the counter.</summary>
+        public List<long> Guesses => _calls.Exists(call => call.IsSet || call.Counter is null) ? []
+            : [.. _calls.Skip(_decided).Select(call => call.Counter!.Value.Last)];
 
         public void BeginRun()
         {

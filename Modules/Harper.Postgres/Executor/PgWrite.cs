@@ -52,7 +52,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             if (locks is null || reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey or RestartReason.IndexBuilding)
             {
                 isBlind &= reason is null;
-                locks = new PgStatementLocks(session, _statement, cancellation) { Prepared = prepared, Values = () => values };
+                locks = new PgStatementLocks(session, _statement, cancellation) { Prepared = prepared, Values = () => values, MayDefer = true };
                 await locks.BeginAsync(isAlone && reason is null, isBlind).ConfigureAwait(false);
             }
 
@@ -92,10 +92,10 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         PgWritten answer;
         try
         {
-            (plan, records, answer) = await _sequences.RunAsync(() => WriteAsync(host, locks, pending, isAlone, isBlind, cancellation), cancellation)
+            (plan, records, answer) = await _sequences.RunAsync(() => WriteAsync(host, locks, pending, isAlone, isBlind, cancellation), locks, cancellation)
                 .ConfigureAwait(false);
         }
-        catch (OperationError error) when (WriteDependencies.IsConflict(error))
+        catch (OperationError error) when (WriteDependencies.IsConflict(error) && !locks.IsDeferred)
         {
             await locks.ConfirmConflictAsync().ConfigureAwait(false);
             throw;

@@ -39,7 +39,12 @@ internal sealed class StatementRunner(PgSession session)
                 return result;
             }
 
-            var locks = new PgStatementLocks(session, statement, cancellation) { Prepared = prepared, Values = () => values(result.Context) };
+            var locks = new PgStatementLocks(session, statement, cancellation)
+            {
+                Prepared = prepared,
+                Values = () => values(result.Context),
+                MayDefer = statement is Read,
+            };
             await locks.BeginAsync().ConfigureAwait(false);
             if (statement.Tables.Count > 0 || statement.UsesSequences) _transaction.NoteRead();
             if (statement is (Read or Declare) and ({ LocksRows: true } or { UsesSequences: true }))

@@ -43,6 +43,11 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <inheritdoc cref="ClusterLocks.IsCutOff"/>
     public bool IsCutOff => _cluster.IsCutOff;
 
+    /// <inheritdoc cref="ClusterLocks.IsLeaderDistant"/>
+    public bool IsLeaderDistant => _cluster.IsLeaderDistant;
+
+    public ReadLeases Leases { get; } = parts.Data.Writes.Agreed!.Leases;
+
     /// <summary>Identifies the session at the leader.</summary>
     public Guid SessionId => _holder.Id;
 
@@ -71,6 +76,13 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         if (Missing(wanted) is not [_, ..] missing || (mayUseCredit && _holder.TryTakeOnCredit(database, missing))) return LockOutcome.Held;
         var grant = await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing, Wait = wait }, cancellation).ConfigureAwait(false);
         return grant is null ? LockOutcome.Busy : LockOutcome.Granted;
+    }
+
+    /// <summary>Takes locks, draws sequence values and catches up in one request. Null if a lock is held by another transaction.</summary>
+    public async Task<LockGrant?> TryTakeAllAsync(DatabaseName database, List<WantedLock> wanted, SequenceDraw? draw, CancellationToken cancellation)
+    {
+        var request = new LockRequest(LockStep.Take) { Wanted = Missing(wanted), Wait = LockWait.Refuse, Draw = draw };
+        return await AskAsync(database, request, cancellation).ConfigureAwait(false) is { IsServed: true } grant ? grant : null;
     }
 
     public bool Has(WantedLock wanted) => _holder.Has(wanted) || _holder.Has(Widened(wanted));
@@ -123,7 +135,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     }
 
     /// <summary>Returns when this node has all that was decided for a database before the call.</summary>
-    public Task CatchUpAsync(DatabaseName database, CancellationToken cancellation) => CatchUpAsync(database, new LockRequest(LockStep.Read), cancellation);
+    public Task CatchUpAsync(DatabaseName database, CancellationToken cancellation) =>
+        _cluster.IsCurrentHere(database, isWork: true) ? Task.CompletedTask : CatchUpAsync(database, new LockRequest(LockStep.Read), cancellation);
 
     private async Task CatchUpAsync(DatabaseName database, LockRequest question, CancellationToken cancellation)
     {
@@ -147,7 +160,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <param name="wantsCounters">The caller reads the counters of its sequences.</param>
     public async Task TryCatchUpAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
     {
-        if (!AreInUse || IsCutOff) return;
+        if (!AreInUse || (!wantsCounters && _cluster.IsCurrentHere(database, isWork: true)) || IsCutOff) return;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(ShortPatience);
         var question = new LockRequest(LockStep.Read) { WantsCounters = wantsCounters };
@@ -328,11 +341,12 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         var began = parts.Sql.Time.GetTimestamp();
         var timeout = request.Wait == LockWait.Wait ? transaction.Settings.Timeout("lock_timeout") : null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(parts.Limits.LockWait);
         try
         {
             if (timeout is { } most)
             {
+                patience.CancelAfter(parts.Limits.LockWait);
+
                 // The way to the leader is no wait for a lock, so the time runs from its first word: that the lock is held, or that credits are open.
                 _holder.Waiting = () =>
                 {
@@ -353,7 +367,9 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
                 }
             }
 
-            return await _holder.TakeAsync(database, request, patience.Token).ConfigureAwait(false);
+            var taking = _holder.TakeAsync(database, request, patience.Token);
+            if (timeout is null && !taking.IsCompleted) patience.CancelAfter(parts.Limits.LockWait);
+            return await taking.ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

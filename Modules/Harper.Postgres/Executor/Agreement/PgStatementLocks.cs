@@ -15,7 +15,7 @@ namespace Harper.Actors.Postgres;
 /// Sees to it that one statement reads what was committed before it, and holds what it locks or writes (ADR 36). The statement runs first and locks then, so
 /// it runs again if a row has changed in between.
 /// </summary>
-internal sealed class PgStatementLocks(PgSession session, PgStatement statement, CancellationToken cancellation) : IStatementLocks
+internal sealed partial class PgStatementLocks(PgSession session, PgStatement statement, CancellationToken cancellation) : IStatementLocks
 {
     /// <summary>After a longer wait the statement runs again in any case, since the wait would count against the deadline of its searches.</summary>
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(1);
@@ -60,7 +60,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             throw PgError.Of("25006", "cannot execute SELECT FOR UPDATE in a read-only transaction");
         IsOptimistic = isAlone;
         var beginsMoment = !_transaction.HasQueried && _transaction.Settings.ReadsOneMoment;
-        if (beginsMoment || statement is PgStatement.Read { UsesSequences: true })
+        if ((beginsMoment && !_locks.Leases.CoverAll(new DatabaseName(_transaction.Settings.Database))) || statement is PgStatement.Read { UsesSequences: true })
             await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
         if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(isBlind).ConfigureAwait(false);
         if (statement is not PgStatement.Show) _transaction.NoteQuery();
@@ -79,7 +79,14 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         try
         {
             using var host = _host = session.HostOf(Prepared?.Text ?? statement.Text, cancellation);
-            return await run(host).ConfigureAwait(false);
+            var result = await run(host).ConfigureAwait(false);
+            if (IsDeferred) await AskDeferredAsync([]).ConfigureAwait(false);
+            return result;
+        }
+        catch (OperationError) when (IsDeferred && !cancellation.IsCancellationRequested)
+        {
+            await LockTablesAsync(TakeDeferred().Relations).ConfigureAwait(false);
+            throw new RestartException(RestartReason.StaleRead);
         }
         catch (OperationError error) when (!IsCurrent && MayComeOfOldData(error))
         {
@@ -125,6 +132,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     public async Task LockWrittenAsync(WriteLowering plan)
     {
         if (_dependencies is not { } run) return;
+        if (IsDeferred) await AskDeferredAsync(run.Locks.Held.SelectMany(one => one.Locks)).ConfigureAwait(false);
         var (table, hasMissed) = (plan.Table, _isByKey && plan.Written is []);
         if (hasMissed) _transaction.Isolation?.NoteSearch(table, _spans);
         if (hasMissed && !IsCurrent)
@@ -164,6 +172,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         if (!_canRestart) throw PgError.NotServed("FOR UPDATE or FOR SHARE within COPY or EXPLAIN ANALYZE");
         var (first, began) = (locking.Tables[0].Table, Stopwatch.GetTimestamp());
         if (locking.Tables.Exists(each => each.Table.Database != first.Database)) throw PgError.NotServed("locking rows of two databases in one SELECT");
+        if (IsDeferred) await AskDeferredAsync(locking.Wait == LockWait.Skip ? [] : rows.SelectMany(LocksOf)).ConfigureAwait(false);
         var depth = _locks.Depth;
         using var reads = new WriteDependencies(first.Database, _transaction.ContextOf(Host), isDeclared: false);
         if (locking.Wait != LockWait.Skip) reads.RefuseConcurrentUpdates(rows.SelectMany(RequiredBy));
@@ -204,9 +213,14 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             first.Database, each.Table.Definition.Name, KeyName.Of(SqlCodec.Encode(key), each.Table.Definition.KeyType).Key, each.Mode));
     }
 
-    public async ValueTask<object?[]?> LockAsync(RowLocking locking, PointLookup lookup) =>
-        await lookup.FindAsync().ConfigureAwait(false) is { } found
-            ? (await LockAsync(locking, [lookup.Project(found)], most: 1).ConfigureAwait(false)).FirstOrDefault() : null;
+    public async ValueTask<object?[]?> LockAsync(RowLocking locking, PointLookup lookup)
+    {
+        if (await lookup.FindAsync().ConfigureAwait(false) is not { } found) return null;
+        if (_deferred is { Relations: [PgTable table] } && NarrowStatements.LocksByKey(statement, table)
+            && locking is { Wait: LockWait.Wait, Tables: [var only] } && found.StoredKey is { } key)
+            return await LockByKeyAsync(lookup, WantedLock.OfRow(table.Database, table.Definition.Name, key, only.Mode)).ConfigureAwait(false);
+        return (await LockAsync(locking, [lookup.Project(found)], most: 1).ConfigureAwait(false)).FirstOrDefault();
+    }
 
     public KeyedRow? FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values)
     {
@@ -227,6 +241,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         // Such locks are counted, and no later run could take back what an earlier one has done.
         if (function.IsForSession && _canRestart)
             throw PgError.NotServed($"{function.Name} in a statement that writes or locks rows", "give it a SELECT of its own");
+        if (IsDeferred) await AskDeferredAsync([]).ConfigureAwait(false);
         var outcome = await _locks.CallAsync(function, numbers, cancellation).ConfigureAwait(false);
         Host.Begin(cancellation);
         Host.Session.RenewDeadline();
@@ -277,7 +292,8 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             return Task.CompletedTask;
         }
 
-        if (named.OnlyReads is not { } database) return LockTablesAsync(relations);
+        if (_locks.Leases.AreInUse && IsCoveredByLeases(relations)) return Task.CompletedTask;
+        if (named.OnlyReads is not { } database) return TryDefer(relations) ? Task.CompletedTask : LockTablesAsync(relations);
         return hasMoment || _transaction.Settings.ReadsLocally ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
     }
 
@@ -286,12 +302,10 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         var (hasMoment, readsHere) = (_transaction.Isolation is not null, _transaction.Settings.ReadsLocally);
         foreach (var tables in relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).GroupBy(table => table.Database))
         {
-            var locked = tables.Where(table => table == _target ? !IsOptimistic : statement.LocksRows).Where(MayLock)
-                .Select(table => WantedLock.OfTable(tables.Key, table.Definition.Name, table == _target ? LockMode.RowExclusive : LockMode.RowShare));
-            var hasAsked = await _locks.TakeAsync(tables.Key, locked, cancellation).ConfigureAwait(false);
+            var hasAsked = await _locks.TakeAsync(tables.Key, TableLocksOf(tables), cancellation).ConfigureAwait(false);
             if (hasMoment) continue;
             if (tables.Key == _target?.Database && _target.Definition.Declaration is null) await BecomeCurrentAsync().ConfigureAwait(false);
-            else if (!hasAsked && tables.Any(table => table == _target || statement.LocksRows || (table.Definition.Declaration is not null && !readsHere)))
+            else if (!hasAsked && tables.Any(table => table == _target || statement.LocksRows || (IsLinearizable(table) && !readsHere)))
                 await _locks.CatchUpAsync(tables.Key, cancellation).ConfigureAwait(false);
         }
 
@@ -301,6 +315,26 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         // The catalog, a view, or a table that another node has just made.
         if (!hasMoment && !readsHere && relations.Exists(relation => relation is not PgTable))
             await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
+    }
+
+    private IEnumerable<WantedLock> TableLocksOf(IEnumerable<PgTable> tables) =>
+        from table in tables
+        where (table == _target ? !IsOptimistic : statement.LocksRows) && MayLock(table)
+        select WantedLock.OfTable(table.Database, table.Definition.Name, table == _target ? LockMode.RowExclusive : LockMode.RowShare);
+
+    private bool IsLinearizable(PgTable table) => table.Definition.Declaration is not null || _locks.Leases.IsLeased(table.Database, table.Definition.Name);
+
+    /// <summary>A lease also keeps the views of its database current, because every schema change invalidates it.</summary>
+    private bool IsCoveredByLeases(List<PgRelation?> relations)
+    {
+        if (statement is PgStatement.Write || statement.LocksRows) return false;
+        var tables = relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).ToList();
+        if (tables is not [{ Database: var database }, ..] || tables.Exists(table => table.Database != database)) return false;
+        if (!relations.TrueForAll(one => one is PgTable || (one is PgView view && view.Home.Database == database.Value))) return false;
+
+        // A row-level security policy may follow relationships to other tables.
+        var mayReadOthers = session.Caller.Rules is not null && tables.Exists(table => session.IsUnderRule(table));
+        return mayReadOthers ? _locks.Leases.CoverAll(database) : _locks.Leases.Cover(database, tables.ConvertAll(table => table.Definition.Name));
     }
 
     /// <summary>Who may only read a table is refused later, and must not hold up others until then.</summary>

@@ -22,6 +22,9 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
     private readonly HashSet<WantedLock> _awaited = [];
     private int _firstBatch, _endBatch, _releases;
 
+    /// <summary>Locks were granted after a run had read its rows, and no run has been checked since.</summary>
+    private bool _mustValidate;
+
     /// <summary>The statement also takes locks explicitly, and those may coincide with the locks of its writes.</summary>
     public bool KeepsAll { get; init; }
 
@@ -36,6 +39,19 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
     public async Task<bool> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted) =>
         await TakeAsync(database, wanted, LockWait.Wait, mayUseCredit: false).ConfigureAwait(false) == LockOutcome.Granted;
 
+    /// <summary>Asks for the table locks of a statement together with what its first run needs. Null if one of the locks is busy.</summary>
+    public async Task<LockGrant?> TryTakeAllAsync(DatabaseName database, IEnumerable<WantedLock> wanted, SequenceDraw? draw)
+    {
+        var missing = Missing(wanted);
+        var grant = await locks.TryTakeAllAsync(database, missing, draw, cancellation).ConfigureAwait(false);
+        _endBatch = locks.Depth;
+        if (grant is null) return null;
+        _taken.UnionWith(missing);
+        if (grant.HasKeyLocks) _taken.UnionWith(draw!.KeyLocks(database, grant.Values));
+        HasCaughtUp = _mustValidate = true;
+        return grant;
+    }
+
     public async Task AcquireAsync(WriteDependencies run)
     {
         var required = run.Locks;
@@ -46,8 +62,9 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
         if (run.Arbiters is not []) await WaitForAsync(run, [.. run.Arbiters.Except(wanted)]).ConfigureAwait(false);
         var wait = required.Held.Count <= MaxSteps ? LockWait.Refuse : LockWait.Wait;
         var outcome = await TakeAsync(required.Database, wanted, wait, mayUseCredit: true).ConfigureAwait(false);
+        if (outcome == LockOutcome.Busy && _mustValidate) Validate(run);
         if (outcome == LockOutcome.Busy) await TakeOneByOneAsync(run).ConfigureAwait(false);
-        else if (outcome == LockOutcome.Granted) Validate(run);
+        else if (outcome == LockOutcome.Granted || _mustValidate) Validate(run);
         run.RefuseConcurrentUpdates(required.Held);
 
         var conflicts = NotAwaited(required.Conflicts);
@@ -118,12 +135,13 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
     /// <summary>If a run can neither restart nor has relied on a conflict, the commit reports any violation.</summary>
     private void Validate(WriteDependencies run)
     {
+        _mustValidate = false;
         if (!run.IsOutdated(cancellation)) return;
         if (run.CanRestart) throw new RestartException(RestartReason.RowChanged);
         if (IsUpsert || run.Locks.Conflicts is not []) throw PgIsolation.ConcurrentUpdate();
     }
 
-    private async Task<LockOutcome> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, LockWait wait, bool mayUseCredit)
+    private List<WantedLock> Missing(IEnumerable<WantedLock> wanted)
     {
         if (locks.Depth != _endBatch)
         {
@@ -131,7 +149,12 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
             _firstBatch = _endBatch = locks.Depth;
         }
 
-        var missing = wanted.Where(one => !locks.Has(one)).ToList();
+        return [.. wanted.Where(one => !locks.Has(one))];
+    }
+
+    private async Task<LockOutcome> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, LockWait wait, bool mayUseCredit)
+    {
+        var missing = Missing(wanted);
         var outcome = await locks.TakeAsync(database, missing, wait, mayUseCredit, cancellation).ConfigureAwait(false);
         if (outcome != LockOutcome.Busy) _taken.UnionWith(missing);
         _endBatch = locks.Depth;

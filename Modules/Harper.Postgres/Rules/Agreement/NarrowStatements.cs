@@ -4,9 +4,20 @@ namespace Harper.Core.Sql.Postgres;
 internal static class NarrowStatements
 {
     /// <summary>Whether a statement is an UPDATE or a DELETE that depends on nothing but the row under one key.</summary>
-    public static bool IsByKey(PgStatement statement, PgTable table)
+    public static bool IsByKey(PgStatement statement, PgTable table) =>
+        statement is PgStatement.Change { From: null, Tables.Count: 1, Where: { } where } && NamesKey(where, table);
+
+    /// <summary>The same for a SELECT that locks its row.</summary>
+    public static bool LocksByKey(PgStatement statement, PgTable table) =>
+        statement is PgStatement.Read { Tables.Count: 1, LocksRows: true, Query: PgQuery.Select { With: [], From: PgFrom.Table, Where: { } where } }
+        && NamesKey(where, table);
+
+    /// <summary>Whether a statement is an INSERT that reads only what its constraints need, apart from the sequences of its defaults.</summary>
+    public static bool InsertsValues(PgStatement statement) =>
+        statement is PgStatement.Insert { Rows: PgQuery.Values, Conflict: null, Tables.Count: 1, LocksRows: false, UsesSequences: false };
+
+    private static bool NamesKey(PgTerm where, PgTable table)
     {
-        if (statement is not PgStatement.Change { From: null, Tables.Count: 1, Where: { } where }) return false;
         return FixedValueOf(where, table.Definition.PrimaryKey) is not null || table.Definition.Declaration?.Indexes.Any(index =>
             PointLookupPlanner.IsKey(index) && index.Parts.All(part => FixedValueOf(where, part.Column!) is not null)) == true;
     }
@@ -16,8 +27,7 @@ internal static class NarrowStatements
     /// since whoever has locked the table may be about to set that.
     /// </summary>
     public static bool OnlyInserts(PgStatement statement, PgTable table) =>
-        statement is PgStatement.Insert { Rows: PgQuery.Values, Conflict: null, Tables.Count: 1, LocksRows: false, UsesSequences: false }
-        && table.Definition.Declaration is { } declared && !declared.Columns.Any(column => column.MayDraw);
+        InsertsValues(statement) && table.Definition.Declaration is { } declared && !declared.Columns.Any(column => column.MayDraw);
 
     /// <summary>Whether a statement is an INSERT with ON CONFLICT that depends on nothing but the rows that it conflicts with.</summary>
     public static bool OnlyUpserts(PgStatement statement, PgTable table) => table.Definition.Declaration is not null

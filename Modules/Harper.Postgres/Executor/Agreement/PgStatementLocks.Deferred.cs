@@ -1,0 +1,108 @@
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// A statement may defer its table locks and its read index until a first run on the local replica has found its rows. It then needs
+/// only one request (ADR 50). Nothing of that run counts, not even an error, before the leader has answered.
+/// </summary>
+internal sealed partial class PgStatementLocks
+{
+    private Deferred? _deferred;
+
+    /// <summary>The caller runs the statement through <see cref="RunOnceAsync"/>, and can restart it.</summary>
+    public bool MayDefer { get; init; }
+
+    /// <summary>The statement has not asked the leader yet.</summary>
+    public bool IsDeferred => _deferred is not null;
+
+    /// <summary>Sends the deferred request of a write, and has the leader draw the values that its run has only guessed.</summary>
+    public Task DrawWithLocksAsync(SequenceIn sequence, List<long> guesses)
+    {
+        var (database, table) = (_target!.Database, _target.Definition);
+        var canDraw = guesses.Count is > 0 and <= SequenceDraw.MaxCount && sequence.Database == database && _transaction.Sequences.MustAsk(sequence);
+        var wanted = _dependencies?.Locks.Held.SelectMany(one => one.Locks) ?? [];
+        if (!canDraw) return AskDeferredAsync(_transaction.Sequences.MustAsk(sequence) ? [] : wanted);
+        var isKey = table.Declaration!.Find(table.PrimaryKey)?.Sequence == sequence.Declared.Name;
+        var draw = new SequenceDraw(sequence.Declared.Name, sequence.Id, guesses.Count, table.Name, isKey ? table.KeyType : null);
+        return AskDeferredAsync(wanted.Except(draw.KeyLocks(database, guesses)), (sequence, draw));
+    }
+
+    private bool TryDefer(List<PgRelation?> relations)
+    {
+        if (!MayDefer || IsOptimistic || statement.UsesSequences || session.Caller.Rules is not null) return false;
+        if (_transaction.Settings.ReadsOneMoment || _transaction.Pending.Schema is not null) return false;
+        if (relations is not [PgTable first, ..] || (statement is PgStatement.Write ? _target is null : !statement.LocksRows)) return false;
+        if (!relations.TrueForAll(one => one is PgTable { Definition: { IsAgreed: true, Declaration: not null } } table && table.Database == first.Database))
+            return false;
+
+        // The number of values that a query or a load draws is only certain once it has caught up.
+        if (statement is PgStatement.CopyIn or PgStatement.Insert { Rows: not PgQuery.Values }) return false;
+
+        // A search runs twice if its table has changed, which costs more than a round trip in a local network.
+        if (!NarrowStatements.InsertsValues(statement) && !NarrowStatements.LocksByKey(statement, first) && !_locks.IsLeaderDistant) return false;
+        _deferred = new Deferred(first.Database, relations, SchemaOf(first.Database));
+        return true;
+    }
+
+    /// <exception cref="RestartException">The run has read something outdated.</exception>
+    private async Task AskDeferredAsync(IEnumerable<WantedLock> wanted, (SequenceIn Sequence, SequenceDraw Request)? draw = null)
+    {
+        var (database, relations, schema) = TakeDeferred();
+        var tables = relations.Cast<PgTable>();
+        var grant = await WriteLocks.TryTakeAllAsync(database, TableLocksOf(tables).Concat(wanted), draw?.Request).ConfigureAwait(false);
+        if (grant is null)
+        {
+            // The statement begins again, and waits for each lock in PostgreSQL's order.
+            await LockTablesAsync(relations).ConfigureAwait(false);
+            throw new RestartException(RestartReason.StaleRead);
+        }
+
+        if (draw is { } drawn) _transaction.Sequences.Keep(drawn.Sequence, grant.Values);
+        var isOutdated = !ReferenceEquals(schema, SchemaOf(database))
+            || (!NarrowStatements.InsertsValues(statement) && tables.Any(table => Host.Session.HasChanged(database, table.Definition.Name)));
+        if (isOutdated) throw new RestartException(RestartReason.StaleRead);
+        Host.Begin(cancellation);
+        Host.Session.RenewDeadline();
+    }
+
+    /// <summary>Locks the row of a SELECT by key together with its table, and reads it again.</summary>
+    private async ValueTask<object?[]?> LockByKeyAsync(PointLookup lookup, WantedLock row)
+    {
+        var (database, relations, schema) = TakeDeferred();
+        var depth = _locks.Depth;
+        if (!await _locks.TakeAsync(database, TableLocksOf(relations.Cast<PgTable>()).Append(row), cancellation).ConfigureAwait(false))
+            await _locks.CatchUpAsync(database, cancellation).ConfigureAwait(false);
+        Host.Session.MoveOn();
+        Host.Begin(cancellation);
+        Host.Session.RenewDeadline();
+        if (ReferenceEquals(schema, SchemaOf(database)) && await lookup.FindAsync().ConfigureAwait(false) is { } found && found.StoredKey == row.Key)
+            return lookup.Project(found);
+
+        // As in PostgreSQL, a row that no longer matches stays locked. The lock on a deleted row would block the next insert of its key.
+        using var reads = new WriteDependencies(database, _transaction.ContextOf(Host), isDeclared: false);
+        var locked = new RequiredLock(row, ((PgTable)relations[0]!).Definition, LockPurpose.Change);
+        if (ReferenceEquals(schema, SchemaOf(database)) && reads.AreDeleted([locked]))
+        {
+            _locks.ReleaseTo(depth);
+            await LockTablesAsync(relations).ConfigureAwait(false);
+        }
+
+        throw new RestartException(RestartReason.RowChanged);
+    }
+
+    private Deferred TakeDeferred()
+    {
+        var deferred = _deferred!;
+        _deferred = null;
+        return deferred;
+    }
+
+    private DatabaseSchema? SchemaOf(DatabaseName database) => session.Parts.Data.Databases.Find(database)?.Engine.Catalog.Schema;
+
+    /// <param name="Schema">As it was before the first run.</param>
+    private sealed record Deferred(DatabaseName Database, List<PgRelation?> Relations, DatabaseSchema? Schema);
+}
