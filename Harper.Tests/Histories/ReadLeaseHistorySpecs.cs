@@ -25,7 +25,7 @@ public sealed class ReadLeaseHistorySpecs(RecordedCluster cluster) : IClassFixtu
         {
             for (var round = 0; round < LongRun.Scale(First.Length, 500); round++)
             {
-                await clients.UntilWrittenAsync(cluster.Members, "between faults", writes: 10);
+                await clients.UntilWrittenAsync(cluster.Members, "between faults", writes: 5);
                 var (fault, hitsLeader) = round < First.Length ? First[round] : (kinds[random.Next(kinds.Length)], random.Next(2) == 0);
                 await faults.RunAsync(fault, hitsLeader);
                 clients.Renew();

@@ -92,7 +92,7 @@ public sealed class ReadLeaseSpecs(Regions regions) : IClassFixture<Regions>
         regions.Nodes.CutOff(holder);
         try
         {
-            await leader.CallAsync(new { operation = "set_preferred_leaders", nodes = new[] { leader.Address, successor.Address } });
+            await leader.CallAsync(new { operation = "set_preferred_leaders", nodes = Array.Empty<string>() });
             await leader.CallAsync(new { operation = "transfer_leadership", node = successor.Address });
             await successor.CallAsync(new { operation = "update", table = _table, records = new[] { new { id = "a", value = "second" } } });
             Assert.False(TablesOf(holder).Leases.Cover(DatabaseName.Data, [new TableName(_table)]));

@@ -47,7 +47,6 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
         _endBatch = locks.Depth;
         if (grant is null) return null;
         _taken.UnionWith(missing);
-        if (grant.HasKeyLocks) _taken.UnionWith(draw!.KeyLocks(database, grant.Values));
         HasCaughtUp = _mustValidate = true;
         return grant;
     }
