@@ -93,7 +93,8 @@ public sealed class ReadLeaseSpecs(Regions regions) : IClassFixture<Regions>
         try
         {
             await leader.CallAsync(new { operation = "set_preferred_leaders", nodes = Array.Empty<string>() });
-            await leader.CallAsync(new { operation = "transfer_leadership", node = successor.Address });
+            await Wait.UntilAsync(
+                async () => (await leader.RunAsync(new { operation = "transfer_leadership", node = successor.Address })).Status == 200, "the leader moves");
             await successor.CallAsync(new { operation = "update", table = _table, records = new[] { new { id = "a", value = "second" } } });
             Assert.False(TablesOf(holder).Leases.Cover(DatabaseName.Data, [new TableName(_table)]));
         }
