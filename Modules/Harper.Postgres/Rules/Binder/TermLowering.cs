@@ -170,8 +170,6 @@ internal sealed class TermLowering(PgScope scope)
                 return _statement.Builtin(at, name, Comparisons.Ordered(alike[0]).Type, alike);
             case ("current_timestamp" or "localtimestamp" or "localtime", [{ Value: Literal { Value: double digits } }]):
                 return Cast(new PgTerm.Cast(at, call with { Arguments = [] }, PgLowering.Choose(at, name, []).Result, (int)digits));
-            case ("width_bucket", [var value, { Type.Category: 'X' } bounds]):
-                return _statement.Apply(at, name, value, _statement.Convert(bounds, PgCasts.Common([value.Type])!.Array));
             case ("pg_sleep", [var seconds]):
                 var pause = QueryParser.AllOf(at, MadeRows.Delayed(_statement.Convert(seconds, PgType.Float8).Value));
                 return new Typed(new SubQuery(pause, SubQueryKind.Value).Of(at), PgType.Void);

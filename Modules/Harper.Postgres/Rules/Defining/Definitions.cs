@@ -106,6 +106,8 @@ internal static class Definitions
             case (PgKind.Sequence, [PgAlteration.Rename rename]):
                 new SequenceEdits(draft).Rename(name, draft.Renamed(name, rename));
                 break;
+            case (PgKind.View, [PgAlteration.SetDefault, ..]):
+                throw PgError.NotServed("a default for a column of a view", "views are read-only");
             case (PgKind.Sequence, [PgAlteration.SetSequence change]):
                 new SequenceEdits(draft).Change(name, change.Options);
                 break;

@@ -83,20 +83,23 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
         if (!char.IsLetter(name[0]) && given is [var left, var right] && (left == PgType.Unknown) != (right == PgType.Unknown)
             && (left == PgType.Unknown ? right : left) is var known && Choose(name, [known, known]) is { Cost: 0 } same)
             return same;
-        return ByName[name].Select(function => function.For(given)).OfType<PgChoice>().MinBy(choice => choice.Cost);
+        return ByName[name].Select(function => function.For(given, isOperator: !char.IsLetter(name[0]))).OfType<PgChoice>().MinBy(choice => choice.Cost);
     }
 
     private static int CostOf(PgType from, PgType to) =>
         from == to ? 0 : from == PgType.Unknown ? to == PgType.Text ? 1 : to.IsPreferred ? 2 : 3 : to.IsPreferred ? 80 : 100 + PgCasts.RankOf(to);
 
-    private PgChoice? For(PgType[] given)
+    private PgChoice? For(PgType[] given, bool isOperator)
     {
         if (given.Length < Parameters.Count(name => name[^1] is not ('?' or '.')) || (given.Length > Parameters.Length && Parameters is not [.., "..."]))
             return null;
         var names = given.Select((_, place) => Parameters[Math.Min(place, Parameters.Length - 1)].TrimEnd('?')).ToArray();
         if (PgCasts.Common(names.Zip(given, (name, type) => name == "T" ? type : name == "_T" ? type.Element : null).OfType<PgType>()) is not { } shared)
             return null;
-        if (names.Contains("_T") && Array.TrueForAll(given, type => type.Element is null)) return null;
+
+        // An untyped array takes its type from an element beside it. For || it is a string instead.
+        var hasElement = !isOperator && names.Zip(given).Any(pair => pair.First == "T" && pair.Second != PgType.Unknown);
+        if (!hasElement && names.Contains("_T") && Array.TrueForAll(given, type => type.Element is null)) return null;
         var (types, cost) = (new PgType[given.Length], 0);
         foreach (var (place, from) in given.Index())
         {

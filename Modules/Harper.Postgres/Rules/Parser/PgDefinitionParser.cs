@@ -190,8 +190,6 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         if (kind is PgKind.Table or PgKind.View or PgKind.Sequence or PgKind.Type && tokens.Take("set", "schema"))
             return new Alter(kind, name, [new PgAlteration.Rename(tokens.Name().Value, IsOfSchema: true)]) { IsConditional = isConditional };
         var steps = kind is PgKind.Table or PgKind.View or PgKind.Index ? tokens.List(_tables.Step) : [_tables.StepOfAny() ?? StepOf(kind)];
-        if (kind == PgKind.View && steps.Exists(step => step is PgAlteration.SetDefault))
-            throw PgError.NotServed("a default for a column of a view", "views are read-only");
         if (steps.Count > 1 && steps.Exists(step => step is PgAlteration.Rename or PgAlteration.RenameColumn or PgAlteration.RenameConstraint))
             throw PgError.Syntax("RENAME needs a statement of its own", tokens.At);
         return new Alter(kind, name, steps) { IsConditional = isConditional };

@@ -108,6 +108,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
     {
         if (tokens.Take().Value is not "is" and var word) return new Operator(at, word == "isnull" ? "null" : "notnull", left);
         var isNegated = tokens.Take("not");
+        if (tokens.IsAny("normalized", "nfc", "nfd", "nfkc", "nfkd", "document")) throw PgError.NotServed("IS NORMALIZED or IS DOCUMENT", at: at);
         if (tokens.Take("distinct", "from")) return Negated(new Operator(at, "same", left, Above(Level.Is)), !isNegated);
         if (tokens.TakeAny("null", "unknown") is not null) return new Operator(at, isNegated ? "notnull" : "null", left);
         return Negated(new Operator(at, tokens.TakeAny("true", "false") ?? throw tokens.Unexpected(), left), isNegated);

@@ -194,6 +194,6 @@ internal sealed partial class DateTimeParser(string text, PgType type, PgContext
         + @"|(?<h>[0-9]{2})(?<m>[0-9]{2})(?<s>([0-9]{2})?(\.[0-9]+)?))\z")]
     private static partial Regex ClockFields();
 
-    [GeneratedRegex(@"\A[-+]\s*((?<h>[0-9]+)(?<m>[0-9]{2})|(?<h>[0-9]+)(:(?<m>[0-9]+)(:(?<s>[0-9]+))?)?)\z")]
+    [GeneratedRegex(@"\A[-+]\s*((?<h>[0-9]+)(?<m>[0-9]{2})|(?<h>[0-9]+)(:(?<m>[0-9]*)(:(?<s>[0-9]*))?)?)\z")]
     private static partial Regex OffsetFields();
 }
