@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Postgres;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -34,6 +35,12 @@ public sealed class SameExpressionSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("WITH s AS (SELECT 1) MERGE INTO dog USING s ON true WHEN MATCHED THEN DELETE", "MERGE")]
     [InlineData("SELECT ROW(1, 2) = ANY (ARRAY[ROW(1, 2)])", "array of rows")]
     [InlineData("SELECT * FROM json_populate_recordset(NULL::dog, '[]')", "row type of dog")]
+    [InlineData("SELECT 'a' COLLATE \"de_DE\"", "de_DE")]
+    [InlineData("SELECT (ARRAY[1, 2])[1:2][1]", "several dimensions")]
+    [InlineData("SELECT greatest(ARRAY[1, NULL], ARRAY[1, 2])", "arrays with nulls")]
+    [InlineData("SELECT DISTINCT ON (age) generate_series(1, 2) FROM dog ORDER BY age", "DISTINCT ON")]
+    [InlineData("SET ROLE somebody", "connect as that user")]
+    [InlineData("CREATE TABLE w (k int); CREATE VIEW wide AS SELECT *, to_jsonb(w) FROM w; ALTER TABLE w ADD m int", "whole rows")]
     [InlineData("SELECT normalize('a', NFKC)", "NORMALIZE")]
     [InlineData("ALTER TYPE pair ALTER ATTRIBUTE a TYPE text", "composite type")]
     [InlineData("CREATE DATABASE pg_jobs", "prefix pg_")]
@@ -44,6 +51,26 @@ public sealed class SameExpressionSpecs(Kennel kennel) : IClassFixture<Kennel>
         using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
         Assert.EndsWith("error 0A000; ready I", await probe.AskAsync(sql), StringComparison.Ordinal);
         Assert.Contains(feature, probe.Complaint, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_collation_that_an_earlier_release_stored_should_stay_ignored()
+    {
+        const string released = "name COLLATE pg_catalog.\"C\"";
+        Assert.IsType<PgTerm.Named>(StoredText.Parse(released));
+        Assert.IsType<PgTerm.Operator>(StoredText.Parse(new StoredText(released).WithQualifiedCollations()));
+    }
+
+    [Fact]
+    public async Task Changing_a_collation_should_rebuild_the_indexes_that_depend_on_it()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        await probe.AskAsync("CREATE TABLE word (w text); CREATE UNIQUE INDEX ON word (lower(w)); INSERT INTO word VALUES ('É')");
+        await probe.AskAsync("ALTER TABLE word ALTER w TYPE text COLLATE \"C\"");
+        Assert.Equal("INSERT 0 1; ready I", await probe.AskAsync("INSERT INTO word VALUES ('é')"));
+        Assert.Equal("É", await probe.RowsAsync("SELECT w FROM word WHERE lower(w) = 'É'"));
+        Assert.Equal("2", await probe.RowsAsync("SELECT count(*) FROM word WHERE lower(w COLLATE \"default\") = 'é'"));
+        Assert.Contains("error 23505", await probe.AskAsync("ALTER TABLE word ALTER w TYPE text"), StringComparison.Ordinal);
     }
 
     [Fact]

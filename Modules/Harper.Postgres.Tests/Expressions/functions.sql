@@ -46,3 +46,6 @@ DELETE FROM box
 SET ROLE admin; SHOW role; RESET ROLE; SHOW role
 BEGIN READ ONLY; SELECT 1; SET TRANSACTION READ WRITE
 ROLLBACK
+SELECT array_position('{x,y}', 'y'::text), array_append(NULL, 4), octet_length('a'::char(3)), 300::int2 << 7, generate_subscripts(ARRAY[5, 6], 1, true)
+SELECT host(i), masklen(i), family(i), i << '10.0.0.0/9', i <<= '10.0.0.0/9', i >> '10.1.1.1', i && '::/0' FROM unnest('{10.1.0.0/9,10.200.0.1,10.2.0.1,::1}'::inet[]) i
+SELECT (-9)::int2::oid, (-9)::oid::int

@@ -33,7 +33,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
                 : "42P20", $"{(call.Over is null ? "aggregate" : "window")} functions are not allowed in {clause}", _at);
         var values = call is { Name: "count", Arguments: [PgTerm.Star { Table: [] }] } ? [Typed.Of(_at, true, Bool)]
             : call.Arguments.Select(_inner.Lower).ToArray();
-        _order = call.Order.ConvertAll(term => new OrderTerm(Comparisons.Ordered(_inner.Lower(term.Value)).Value, term.Direction));
+        _order = call.Order.ConvertAll(term => new OrderTerm(new Comparisons(scope).SortKey(_inner.Lower(term.Value)).Value, term.Direction));
         _filter = call.Filter is null ? null : _inner.Condition(call.Filter, "FILTER").Value;
         _over = call.Over is null ? null : new WindowLowering(_inner, _at).Lower(call.Over);
         if (call.IsWithinGroup) return OfOrder(values);
@@ -69,7 +69,8 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         ("min" or "max", [{ Type.Category: 'D' or 'N' } value]) when StoredTerms.InOrder(value) is { } stored =>
             _statement.Read(value.Origin!.Value.Column, Engine(call.Name.ToUpperInvariant(), value.Type, stored)),
         ("min" or "max", [{ Type.Category: not ('B' or 'U') } value]) =>
-            Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' && value.Type != Bpchar ? Text : value.Type, Comparisons.Ordered(value)),
+            Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' && value.Type != Bpchar ? Text : value.Type,
+                new Comparisons(scope).Extremal(value)),
         ("bool_and" or "every" or "bool_or", [{ Type.Category: 'B' } value]) => Engine(call.Name == "bool_or" ? "MAX" : "MIN", Bool, value),
         ("bit_and" or "bit_or" or "bit_xor", [{ Type.IsInteger: true } value]) => Collected(value, value.Type, Bits),
         ("sum", [{ Type.Category: 'N' or 'T' } value]) => Sum(value),

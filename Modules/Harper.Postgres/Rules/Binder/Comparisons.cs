@@ -20,7 +20,15 @@ internal sealed class Comparisons(PgScope scope)
 
     /// <summary>What the engine sorts in place of a value.</summary>
     public Typed SortKey(Typed value) =>
-        value.Type == PgType.Jsonb ? _statement.Builtin(value.At, PgFunctionCatalog.JsonbSortKey, PgType.Record, [value]) : Ordered(value);
+        value.Type == PgType.Jsonb ? _statement.Builtin(value.At, PgFunctionCatalog.JsonbSortKey, PgType.Record, [value]) : ArraySortKey(Ordered(value));
+
+    /// <summary>The engine sorts a null element first, and PostgreSQL last. Any other value than an array is its own key.</summary>
+    public Typed ArraySortKey(Typed value) => value.Type.Element is null ? value : _statement.Map(
+        "array sort key", value.EqualityKey(), PgType.Record, items => ((object?[])items).SelectMany(item => new[] { item is null, item }).ToArray());
+
+    /// <summary>An argument of min, max, least or greatest, which compare the values themselves instead of their sort keys.</summary>
+    public Typed Extremal(Typed value) => Ordered(value).Type.Element is null ? value : _statement.Map("without nulls", value, value.Type, items =>
+        Array.IndexOf((object?[])items, null) < 0 ? items : throw PgError.NotServed("the minimum or maximum of arrays with nulls", "use ORDER BY and LIMIT"));
 
     public Typed Compare(int at, string sign, Typed left, Typed right)
     {
@@ -122,7 +130,8 @@ internal sealed class Comparisons(PgScope scope)
         if (list.Type == PgType.Unknown) list = _statement.Convert(list, PgCasts.Common([value.Type])!.Array);
         if (!Has(sign)) list = _statement.Pinned(list);
         var element = list.Type.Element ?? throw PgError.Of("42809", "op ANY/ALL (array) requires array on right side", at);
-        if (list.Value is Literal { Value: object?[] { Length: > 0 } known } && Array.ConvertAll(known, item => Of(at, item, element).CollatedAs(list)) is var items)
+        if (list.Value is Literal { Value: object?[] { Length: > 0 } known }
+            && Array.ConvertAll(known, item => Of(at, item, element).CollatedAs(list)) is var items)
         {
             if (sign == "=") return In(at, value, items);
             if (!Has(sign)) return All(at, "OR", items.Select(item => _statement.Truth(_statement.Apply(at, sign, _statement.Again(value), item), "ANY")));

@@ -209,7 +209,8 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     {
         var given = Array.ConvertAll(arguments, argument => argument.Offered);
         if (PgFunction.Choose(name, given) is { } choice) return choice;
-        var isKnown = PgFunction.Named(name).Any() && !given.Contains(PgType.Bytea) && name is not ("timezone" or "regexp_replace" or "substring");
+        var isKnown = PgFunction.Named(name).Any() && !given.Contains(PgType.Bytea) && !given.Contains(PgType.Inet)
+            && name is not ("timezone" or "parse_ident") && !name.StartsWith("jsonb_path", StringComparison.Ordinal);
         throw isKnown ? Undefined(at, name, given)
             : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}({string.Join<PgType>(", ", given)})", at: at);
     }

@@ -8,6 +8,9 @@ internal sealed record ScopeColumn(string Name, Func<int, Typed> Use)
 {
     public bool IsHidden { get; init; }
 
+    /// <summary>Its name in the row type of its table or view, if a column alias has renamed it.</summary>
+    public string? FieldName { get; init; }
+
     public bool IsGenerated { get; init; }
 
     /// <summary>The FullText fields that search this column.</summary>
@@ -27,7 +30,8 @@ internal sealed record PgNamespace(List<(string? Name, string? Schema, List<Scop
 
     public static PgNamespace Of(PgFrom source, string? name, IEnumerable<ScopeColumn> columns, string? schema = null)
     {
-        var named = columns.Select((column, place) => place < source.Columns.Count ? column with { Name = source.Columns[place].Value } : column).ToList();
+        var named = columns.Select((column, place) => place >= source.Columns.Count ? column
+            : column with { Name = source.Columns[place].Value, FieldName = schema is null ? null : column.Name }).ToList();
         return source.Columns.Count <= named.Count ? new([(source.Alias ?? name, source.Alias is null ? schema : null, named)], named)
             : throw PgError.Of(
                 "42P10", $"table \"{source.Alias}\" has {named.Count} columns available but {source.Columns.Count} columns specified", source.At);

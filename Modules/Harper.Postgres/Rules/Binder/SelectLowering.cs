@@ -47,6 +47,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
             GroupTypes = [.. keys.Select(key => StoredTerms.BehindGroup(key).Any() ? null : key.Type)],
             GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents.Concat(StoredTerms.BehindGroup(key)))],
         };
+        if (keys.Count > 0) query.GroupBy.AddRange(tables.Uses.SelectMany(table => DeterminedColumns(table.Use, keys)));
 
         // HAVING alone makes one group, whatever the rows are.
         if (having is not null && keys is [] && order is [] && _lists is [] && IsFixed(having) && outputs.TrueForAll(output => IsFixed(output.Value.Value)))
@@ -65,10 +66,20 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
         }
 
         on = on.ConvertAll(value => terms.Shared(value).EqualityKey());
-        order = order.ConvertAll(term => term with { Value = StoredTerms.Unpadded(term.Value) });
+        order = order.ConvertAll(term => term with { Value = StoredTerms.Unpadded(new Comparisons(scope).ArraySortKey(term.Value)) });
         for (var place = on.Count; select is { Distinct: not [], Groups: [] } && place < order.Count; place++)
             order[place] = order[place] with { Value = StoredTerms.InOrder(order[place].Value) ?? order[place].Value };
         return new Lowered(query with { Distinct = select.Distinct is [], DistinctOn = on.ConvertAll(terms.Engine), OrderBy = terms.Engine(order) }, outputs);
+    }
+
+    /// <summary>A primary key determines the other columns. The engine knows that only of the key under which rows are stored.</summary>
+    private static IEnumerable<Expression> DeterminedColumns(TableUse use, List<Typed> keys)
+    {
+        if (use.Table.Definition.Declaration?.PrimaryKey is not { Deferral: Schema.Deferral.NotDeferrable } primary) return [];
+        var grouped = keys.Where(key => key.Origin is not null).SelectMany(key => key.Value.Parts().OfType<Column>())
+            .Where(column => column.Table[0] == use.Alias).Select(column => column.Name).ToHashSet();
+        if (grouped.Contains(use.Used[0]) || !primary.Parts.All(part => grouped.Contains(part.Column))) return [];
+        return use.Used.Skip(1).Where(name => !grouped.Contains(name)).Select(use.Stored);
     }
 
     private static bool IsFixed(Expression value) => value.Parts().All(part => part is Literal or Placeholder or Call { IsComparison: true });
@@ -81,6 +92,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
 
     private void Check(List<Typed> order, List<Typed> on, List<Typed> keys, OutputTerms terms)
     {
+        if (on.Count > 0 && order.Count > 0 && _lists.Count > 0 && !order.Concat(on).Any(term => IsExpanded(term.Value)))
+            throw PgError.NotServed("a set-returning function with DISTINCT ON", "call it in an outer SELECT", _lists[0].At);
         if (keys.Find(key => IsExpanded(key.Value)) is { } expanded)
             throw PgError.NotServed("GROUP BY a set-returning function", "put it into FROM", expanded.At);
         var stranger = select.Distinct is [] ? order.Find(term => terms.PlaceOf(term) == 0)

@@ -63,7 +63,8 @@ internal sealed class TermLowering(PgScope scope)
     /// <summary>A row that an outer join has not found is null, which only a column that is never null can tell.</summary>
     private Typed WholeRow(int at, List<ScopeColumn> columns)
     {
-        var row = Row(at, [.. columns.Where(column => !column.IsHidden).Select(column => new PgOutput(column.Name, _statement.Again(column.Use(at))))]);
+        var visible = columns.Where(column => !column.IsHidden);
+        var row = Row(at, [.. visible.Select(column => new PgOutput(column.FieldName ?? column.Name, _statement.Again(column.Use(at))))]);
         foreach (var column in columns) column.Relation?.WholeRows.Add(at);
         if (!columns.Exists(column => column.MayBeMissing)) return row;
         if (!Array.Exists(row.Fields!, field => field.Origin is { Column.IsRequired: true }))
@@ -167,7 +168,7 @@ internal sealed class TermLowering(PgScope scope)
                 return NullIf(at, value, other);
             case ("greatest" or "least", [_, ..]):
                 var alike = _statement.Alike(arguments, name.ToUpperInvariant());
-                return _statement.Builtin(at, name, Comparisons.Ordered(alike[0]).Type, alike);
+                return _statement.Builtin(at, name, alike[0].Type, Array.ConvertAll(alike, new Comparisons(scope).Extremal));
             case ("current_timestamp" or "localtimestamp" or "localtime", [{ Value: Literal { Value: double digits } }]):
                 return Cast(new PgTerm.Cast(at, call with { Arguments = [] }, PgLowering.Choose(at, name, []).Result, (int)digits));
             case ("pg_sleep", [var seconds]):

@@ -51,7 +51,7 @@ internal sealed record Typed(Expression Value, PgType Type)
 
     /// <summary>A result takes its collation from its inputs.</summary>
     public Typed CollatedAs(params ReadOnlySpan<Typed> inputs) =>
-        Collation.Of(inputs) is { } collation && Collation.AppliesTo(Type) ? this with { Collation = collation } : this;
+        Type.Form != PgForm.Record && Collation.Of(inputs) is { } collation && Collation.AppliesTo(Type) ? this with { Collation = collation } : this;
 
     public Typed Not() => Test(At, "NOT", this);
 

@@ -11,7 +11,7 @@ internal sealed class WindowLowering(PgScope scope, int at)
     public Window Lower(PgWindow written)
     {
         var window = Whole(written, scope.Windows.Count);
-        var order = window.Order.ConvertAll(term => StoredTerms.Unpadded(Comparisons.Ordered(scope.Lower(term.Value))));
+        var order = window.Order.ConvertAll(term => StoredTerms.Unpadded(new Comparisons(scope).SortKey(scope.Lower(term.Value))));
         Frame? frame = null;
         if (window.Frame is var (unit, start, end))
         {

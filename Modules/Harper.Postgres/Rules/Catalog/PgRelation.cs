@@ -64,7 +64,8 @@ internal sealed class PgView(PgHome home, ViewDeclaration declared) : PgRelation
     public override string? Comment => declared.Comment;
 
     public override IEnumerable<PgAttribute> Shape =>
-        declared.Columns.Select(column => new PgAttribute(column.Name, PgColumnTypes.TypeOf(column.Type, Home.Database)) { Sized = column.Type, Declared = column });
+        declared.Columns.Select(column =>
+            new PgAttribute(column.Name, PgColumnTypes.TypeOf(column.Type, Home.Database)) { Sized = column.Type, Declared = column });
 
     public override IEnumerable<(int Number, ColumnDeclaration Column)> DeclaredColumns => declared.Columns.Select((column, place) => (place + 1, column));
 }

@@ -106,7 +106,8 @@ internal static class StandardTables
         return
         [
             .. NameOf(all, relation), column.Name, number, isComputed ? null : expression, Word(!column.IsRequired),
-            type.Element is not null ? "ARRAY" : type.Category == 'E' ? "USER-DEFINED" : type.ToString(), .. SizesOf(column), .. collation, all.Settings.Database,
+            type.Element is not null ? "ARRAY" : type.Category == 'E' ? "USER-DEFINED" : type.ToString(), .. SizesOf(column),
+            .. collation, all.Settings.Database,
             enumeration is null ? PgCatalog.Own : all.Catalog.ListedName(enumeration.Schema),
             enumeration is null ? type.Name : (type.Element is null ? "" : "_") + enumeration.Name, Word(identity != IdentityKind.None),
             identity switch { IdentityKind.Always => "ALWAYS", IdentityKind.ByDefault => "BY DEFAULT", _ => null },

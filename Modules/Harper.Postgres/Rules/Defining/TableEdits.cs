@@ -23,8 +23,10 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
         }
 
         foreach (var column in parts.OfType<AddColumn>()) _columns.Complete(column);
-        foreach (var constraint in WithoutTwins(constraints).OrderBy(PassOf)) _constraints.Add(constraint, isNewTable: true);
+        var byKind = WithoutTwins(constraints).OrderBy(PassOf).ToLookup(constraint => constraint is AddForeignKey);
+        foreach (var constraint in byKind[false]) _constraints.Add(constraint, isNewTable: true);
         foreach (var like in parts.OfType<Like>()) CopyConstraints(like);
+        foreach (var foreignKey in byKind[true]) _constraints.Add(foreignKey, isNewTable: true);
     }
 
     public void Create(PgDefinition.CreateTableAs written)
@@ -135,9 +137,12 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
         foreach (var (child, key) in draft.Schema.ReferencesTo(name)) new ConstraintEdits(draft, child.Name).CheckTypes(key);
     }
 
+    private TableDeclaration ModelOf(Like like) => draft.KindOf(like.Table) != PgKind.View ? draft.Table(like.Table)
+        : new TableDeclaration(name) { Columns = draft.Schema.View(draft.Require(PgKind.View, like.Table))!.Columns };
+
     private void CopyColumns(Like like)
     {
-        foreach (var source in draft.Table(like.Table).Columns)
+        foreach (var source in ModelOf(like).Columns)
         {
             var copiesDefault = like.Included.Contains("defaults") && source.Identity == IdentityKind.None;
             var column = _columns.Add(new ColumnDeclaration(source.Name, source.Type)
@@ -158,7 +163,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
 
     private void CopyConstraints(Like like)
     {
-        var source = draft.Table(like.Table);
+        var source = ModelOf(like);
         var copiesComments = like.Included.Contains("comments");
         foreach (var check in like.Included.Contains("constraints") ? source.Checks : [])
         {

@@ -88,7 +88,7 @@ internal static partial class PgFormats
     }
 
     [GeneratedRegex(
-        @"""[^""\\]*""|(FM)?(Y,YYY|Y{1,4}|IDDD|IY{1,3}|I[WD]?|WW?|Q|MONTH|MON|M[MIS]|DAY|DY|D{1,3}|HH(?:24|12)?|S{4,5}|SS|US|[AP]\.?M|OF|TZ[HM]?|TM|FX|FF\d|CC|J|RM"
-        + @"|A\.?D|B\.?C|\\)(TH(?!H))?", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+        @"""[^""\\]*""|(FM)?(Y,YYY|Y{1,4}|IDDD|IY{1,3}|I[WD]?|WW?|Q|MONTH|MON|M[MIS]|DAY|DY|D{1,3}|HH(?:24|12)?|S{4,5}|SS|US|[AP]\.?M|OF|TZ[HM]?|TM|FX|FF\d"
+        + @"|CC|J|RM|A\.?D|B\.?C|\\)(TH(?!H))?", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Field();
 }

@@ -18,6 +18,7 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
             .Concat(PgNumberFormats.All).Concat(PgListFunctions.All).Concat(PgJsonFunctions.All).Concat(PgCatalogFunctions.All).Concat(PgUuidFunctions.All)
             .Concat(PgRegexFunctions.All).Concat(AsciiFunctions.All).Concat(PgNumericFunctions.All).Concat(PgPeriodFunctions.All)
             .Concat(PgByteaFunctions.All).Concat(PgHashFunctions.All).Concat(PgJsonOutputFunctions.All).Concat(SubscriptAssignments.All)
+            .Concat(PgInetFunctions.All)
         from name in function.Names.Split(' ')
         select (name, function)).ToLookup(pair => pair.name, pair => pair.function);
 

@@ -40,7 +40,8 @@ internal static class PgListFunctions
         Lax("string_to_array", "text text text? > _text", SplitWithNulls),
         Lax("string_to_table", "text text text? > text", SplitWithNulls) with { GivesRows = true },
         Rows("unnest", "_T > T", a => a[0]),
-        Rows("generate_subscripts", "_T int4 > int4", a => Enumerable.Range(a.Types[0].First, LengthOf(a) ?? 0)),
+        Rows("generate_subscripts", "_T int4 bool? > int4", a =>
+            Enumerable.Range(a.Types[0].First, LengthOf(a) ?? 0).OrderBy(subscript => a[2] is true ? -subscript : subscript)),
         Rows("_pg_expandarray", "_T > x:T n:int4", a => a.List(0).Select((item, place) => new[] { item, place + 1d })),
         Rows("generate_series", "int4 int4 int4? > int4", Wholes),
         Rows("generate_series", "int8 int8 int8? > int8", Wholes),

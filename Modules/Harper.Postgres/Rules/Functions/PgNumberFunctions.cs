@@ -25,7 +25,7 @@ internal static class PgNumberFunctions
         OfOne("round", Math.Round), OfOne("trunc", Math.Truncate), OfOne("floor", Math.Floor), OfOne("ceil ceiling", Math.Ceiling),
         OfOne("sign", x => Math.Sign(x)), OfOne("cbrt ||/", Math.Cbrt), OfOne("degrees", x => x / (Math.PI / 180)), OfOne("radians", x => x * (Math.PI / 180)),
         OfOne("sin", Math.Sin), OfOne("cos", Math.Cos), OfOne("tan", Math.Tan), OfOne("asin", Math.Asin), OfOne("acos", Math.Acos), OfOne("atan", Math.Atan),
-        OfOne("cot", x => 1 / Math.Tan(x)),
+        OfOne("cot", x => x == 0 ? throw PgError.Endless() : 1 / Math.Tan(x)),
     ];
 
     private static IEnumerable<PgFunction> OfNumerics =>
@@ -60,7 +60,8 @@ internal static class PgNumberFunctions
             Strict("&", two, a => a.Whole(0) & a.Whole(1)), Strict("|", two, a => a.Whole(0) | a.Whole(1)), Strict("#", two, a => a.Whole(0) ^ a.Whole(1)),
             Strict("-", one, a => -(Int128)a.Whole(0)), Strict("+", one, a => a[0]), Strict("~", one, a => ~a.Whole(0)),
             Strict("abs @", one, a => Int128.Abs(a.Whole(0))),
-            Strict("<<", $"{type} int4 > {type}", a => type == "int8" ? a.Whole(0) << (int)a.Whole(1) : (int)a.Whole(0) << (int)a.Whole(1)),
+            Strict("<<", $"{type} int4 > {type}", a => type == "int8" ? a.Whole(0) << (int)a.Whole(1)
+                : type == "int2" ? (short)((int)a.Whole(0) << (int)a.Whole(1)) : (int)a.Whole(0) << (int)a.Whole(1)),
             Strict(">>", $"{type} int4 > {type}", a => type == "int8" ? a.Whole(0) >> (int)a.Whole(1) : (int)a.Whole(0) >> (int)a.Whole(1)),
         ];
 

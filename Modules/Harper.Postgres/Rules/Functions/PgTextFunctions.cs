@@ -20,6 +20,7 @@ internal static partial class PgTextFunctions
         Lax("format", "text ... > text", a => a[0] is null ? null : Format(a)),
         Total("length char_length character_length", "text > int4", a => Length(a.Text(0))),
         Strict("length octet_length", "bytea > int4", a => a.Text(0).Length / 2),
+        Total("octet_length", "bpchar > int4", a => Encoding.UTF8.GetByteCount(a.Text(0))),
         Total("octet_length", "text > int4", a => Encoding.UTF8.GetByteCount(a.Text(0))),
         Shared("lower", "text > text") with { Native = "LOWER" }, Shared("upper", "text > text") with { Native = "UPPER" },
         Shared("initcap", "text > text") with { NeverFails = true }, Shared("reverse", "text > text") with { NeverFails = true },

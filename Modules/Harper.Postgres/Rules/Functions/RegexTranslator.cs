@@ -14,7 +14,8 @@ internal sealed partial class RegexTranslator(RegexFlags flags, bool isAscii)
     /// <summary>The pattern of a bracket expression.</summary>
     public const string Brackets = @"\[\^?\]?(?>\[:[\w<>]+:\]|\\.|[^\]])*\]";
 
-    private const string Escape = @"\\(x[0-9A-Fa-f]+|u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|[pP]\{\w+\}|0[0-7]{0,2}|[1-3][0-7]{2}|c?.)", SurrogatePair = @"[\uD800-\uDBFF].";
+    private const string Escape = @"\\(x[0-9A-Fa-f]+|u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|[pP]\{\w+\}|0[0-7]{0,2}|[1-3][0-7]{2}|c?.)";
+    private const string SurrogatePair = @"[\uD800-\uDBFF].";
 
     private int _depth, _groups, _groupsInEarlierBranches;
 

@@ -63,7 +63,8 @@ internal sealed class PgQueryParser
             var query = Enclosed();
             var reads = _tokens.Tables.Skip(tables).Where(path => path.Length == 1).Select(path => path[0].Value);
             var common = new PgCommon(at, name, columns, query, mayRecur) { Reads = [.. reads.Except(_tokens.CommonNames.Skip(inner))] };
-            return _tokens.IsAny("search", "cycle") ? throw PgError.NotServed("SEARCH or CYCLE", at: _tokens.At) : common with { IsMaterialized = isMaterialized };
+            return _tokens.IsAny("search", "cycle") ? throw PgError.NotServed("SEARCH or CYCLE", at: _tokens.At)
+                : common with { IsMaterialized = isMaterialized };
         });
     }
 

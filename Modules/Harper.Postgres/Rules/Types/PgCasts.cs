@@ -77,6 +77,10 @@ internal static class PgCasts
         (PgForm.Truth, PgForm.Text) => (value, _) => value is true ? "true" : "false",
         (PgForm.List, PgForm.List) => Conversion(from.Element!, to.Element!) is not { } each ? null
             : (value, context) => System.Array.ConvertAll((object?[])value, item => item is null ? null : each(item, context)),
+        _ when (from, to) == (Int4, Letter) || (from, to) == (Letter, Int4) =>
+            throw PgError.NotServed("a cast between integer and \"char\"", "use chr or ascii"),
+        _ when (from == Int2 || from == Int4) && to.IsOid => (value, _) => (double)(uint)PgValue.Long(value),
+        _ when from.IsOid && to == Int4 => (value, _) => (double)(int)PgValue.Long(value),
         (PgForm.Whole, PgForm.Whole) => from.IsInteger && to.Length > from.Length ? null : (value, _) => PgValue.Whole(PgValue.Long(value), to),
         (PgForm.Whole or PgForm.Float, PgForm.Float) => to == Float8 && from != Int8 ? null : (value, _) => PgValue.Narrowed(PgValue.Float(value), to),
         (PgForm.Whole, PgForm.Numeric) => (value, _) => PgNumeric.Of(PgValue.Long(value)),

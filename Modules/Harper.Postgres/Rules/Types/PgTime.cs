@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
-using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.TimeUnits;
 
 namespace Harper.Core.Sql.Postgres;
