@@ -77,7 +77,7 @@ internal sealed class PointLookupPlanner(PgLowering statement)
         if (!statement.Uses.TryGetValue(alias, out var use)) return null;
         if (use.RowsAtHand is not null) return new PointSource.Written(use);
         if (use.Table is not { Definition.Declaration: { } declared } table) return null;
-        if (KeyOf(table.Definition.PrimaryKey) is { } key) return new PointSource.PrimaryKey(statement, table, Compile(key));
+        if (KeyOf(table.Definition.PrimaryKey) is { } key) return new PointSource.PrimaryKey(statement, table, [Compile(key)]);
         foreach (var index in declared.Indexes.Where(IsKey))
         {
             var parts = index.Parts.Select(part => KeyOf(part.Column!)).OfType<Expression>().ToArray();

@@ -39,17 +39,24 @@ internal abstract class PointSource
         return new(Exists: true, record, storedKey);
     }
 
-    public sealed class PrimaryKey(PgLowering statement, PgTable table, Formula key) : PointSource
+    public class PrimaryKey(PgLowering statement, PgTable table, Formula[] key) : PointSource
     {
+        protected PgLowering Statement => statement;
+
+        protected PgTable Table => table;
+
+        protected Formula[] Key => key;
+
         public override bool TryOpen()
         {
             _ = statement.Run.Host.Scope.ViewWithHiddenRows(table.Database);
             return true;
         }
 
-        public override ValueTask<PointRecord> ReadAsync(object?[] row)
+        public override ValueTask<PointRecord> ReadAsync(object?[] row) => Stored(key[0](row)) is { } value ? ReadAsync(row, value) : default;
+
+        protected ValueTask<PointRecord> ReadAsync(object?[] row, object value)
         {
-            if (Stored(key(row)) is not { } value) return default;
             if (statement.Context.Pending.Of(table).Rows is { IsEmpty: false } pending && pending.TryGetValue(value, out var own))
                 return own is { } written ? new(Fill(row, table, written, storedKey: null)) : default;
             KeyName name;
@@ -74,24 +81,43 @@ internal abstract class PointSource
     }
 
     /// <summary>A composite primary key or a unique index.</summary>
-    public sealed class UniqueIndex(PgLowering statement, PgTable table, RowLookup index, Formula[] key) : PointSource
+    public sealed class UniqueIndex(PgLowering statement, PgTable table, RowLookup index, Formula[] key) : PrimaryKey(statement, table, key)
     {
-        /// <summary>A transaction's snapshot can predate the index, or show a deleted row beside the one that has taken its values.</summary>
-        public override bool TryOpen() => statement.Context is { Locks: not null, Pending.Schema: null } context
-            && !(context.Settings.ReadsOneMoment && !context.Pending.Of(table).Rows.IsEmpty)
-            && ReferenceEquals(context.Host.Scope.ViewWithHiddenRows(table.Database).Catalog.Find(table.Definition.Name), table.Definition);
+        /// <summary>Where recent values were found. Hot rows, and a row that is read again after locking, then need no index seek.</summary>
+        private readonly (int Hash, object? PrimaryKey)[] _hints = new (int, object?)[64];
 
-        public override ValueTask<PointRecord> ReadAsync(object?[] row)
+        /// <summary>A transaction's snapshot can predate the index, or show a deleted row beside the one that has taken its values.</summary>
+        public override bool TryOpen() => Statement.Context is { Locks: not null, Pending.Schema: null } context
+            && !(context.Settings.ReadsOneMoment && !context.Pending.Of(Table).Rows.IsEmpty)
+            && ReferenceEquals(context.Host.Scope.ViewWithHiddenRows(Table.Database).Catalog.Find(Table.Definition.Name), Table.Definition);
+
+        public override async ValueTask<PointRecord> ReadAsync(object?[] row)
         {
-            var values = new ReadOnlyMemory<byte>[key.Length];
+            var (values, hash) = (new object[Key.Length], 0);
             for (var part = 0; part < values.Length; part++)
             {
-                if (Stored(key[part](row)) is not { } value) return default;
-                values[part] = SqlCodec.Encode(value).ToArray();
+                if (Stored(Key[part](row)) is not { } value) return default;
+                (values[part], hash) = (value, HashCode.Combine(hash, value));
             }
 
-            var context = statement.Context;
-            return context.Locks!.FindUnique(context, table, index, values) is { } found ? new(Fill(row, table, found.Record, found.Key)) : default;
+            var slot = hash & (_hints.Length - 1);
+            if (_hints[slot].Hash == hash && _hints[slot].PrimaryKey is { } hint)
+            {
+                var likely = await ReadAsync(row, hint).ConfigureAwait(false);
+                if (likely.Exists && Has(likely.Record, values)) return likely;
+            }
+
+            var encoded = Array.ConvertAll(values, value => new ReadOnlyMemory<byte>(SqlCodec.Encode(value).ToArray()));
+            if (Statement.Context.Locks!.FindUnique(Statement.Context, Table, index, encoded) is not { } found) return default;
+            _hints[slot] = (hash, Table.ValueOf(found.Record, Table.Definition.PrimaryKey));
+            return Fill(row, Table, found.Record, found.Key);
+        }
+
+        private bool Has(EncodedRecord record, object[] values)
+        {
+            for (var part = 0; part < values.Length; part++)
+                if (!values[part].Equals(Table.ValueOf(record, index.Parts[part].Column!))) return false;
+            return true;
         }
     }
 
