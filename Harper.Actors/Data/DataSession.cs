@@ -66,7 +66,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <exception cref="OperationError">403: the role does not allow it. 404: there is no such table.</exception>
     public TableAccess Table(DatabaseName database, TableName table, Grants needed, IEnumerable<string>? attributes = null)
     {
-        if (_roles.Check(Caller, AccessDemand.Of(database, table, needed, attributes)) is { } refused) throw refused;
+        if (!Caller.SuperUser && _roles.Check(Caller, AccessDemand.Of(database, table, needed, attributes)) is { } refused) throw refused;
         CurrentReads.RefuseStale(Caller, database, table);
         var handle = _databases.Require(database, 404);
         return new TableAccess(handle, CatalogOf(handle).Find(table) ?? throw DatabaseLookup.NoTable(database, table, 404), Caller);

@@ -5,14 +5,17 @@ using static Harper.Tests.Postgres.PgProbe;
 namespace Harper.Tests.Postgres;
 
 [Slow]
-public sealed class ClusterStatementCacheSpecs(Voters voters) : IClassFixture<Voters>
+public sealed class ClusterStatementCacheSpecs
 {
     private const string Note = "SELECT * FROM note WHERE book = 1 AND page = 1";
 
     [Fact]
     public async Task A_cached_statement_should_follow_DDL_privileges_and_policies_from_another_node()
     {
-        var (there, here) = (voters.Nodes[0], voters.Nodes[1]);
+        var prefix = Loopback.TakePrefix();
+        await using LocalNode there = NodeOf(1), here = NodeOf(2), third = NodeOf(3);
+        await Task.WhenAll(there.StartAndWaitAsync(), here.StartAndWaitAsync(), third.StartAndWaitAsync());
+        await Voters.JoinAsync([there, here, third]);
         using var admin = await LogInAsync(there.Address);
         await admin.AskAsync("CREATE TABLE note (book int, page int, owner text, PRIMARY KEY (book, page)); INSERT INTO note VALUES (1, 1, 'ann')");
         await SetRoleAsync("add_role", "true");
@@ -32,6 +35,9 @@ public sealed class ClusterStatementCacheSpecs(Voters voters) : IClassFixture<Vo
 
         await SetRoleAsync("alter_role", "false");
         await Wait.UntilAsync(async () => (await ann.AskAsync(Note)).Contains("42501"), "the privilege is revoked");
+
+        LocalNode NodeOf(int number) =>
+            new($"{prefix}.{number}", ("POSTGRES_PORT", "5432"), ("REPLICATION_USERSFROMPEERS", "true"), ("REPLICATION_USERSTOPEERS", "true"));
 
         Task SetRoleAsync(string operation, string read) => there.CallAsync($$"""
             {"operation": "{{operation}}", "id": "reader", "role": "reader", "permission": {"data": {"tables": {

@@ -168,6 +168,22 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
     }
 
     [Fact]
+    public async Task A_lookup_by_unique_key_should_follow_a_value_to_another_row()
+    {
+        using var probe = await CreateAsync("moved", Tables + "; PREPARE q(text) AS SELECT id FROM shop WHERE name = $1");
+        (string Change, string Rows)[] steps =
+        [
+            ("BEGIN", "1"), ("UPDATE shop SET name = 'old' WHERE name = 's1'", ""), ("UPDATE shop SET name = 's1' WHERE id = 2", "2"),
+            ("COMMIT", "2"), ("DELETE FROM shop WHERE name = 's1'", ""), ("INSERT INTO shop VALUES (5, 's1')", "5"),
+        ];
+        foreach (var (change, rows) in steps)
+        {
+            await probe.AskAsync(change);
+            for (var turn = 0; turn < 2; turn++) Assert.Equal(rows, await probe.RowsAsync("EXECUTE q('s1')"));
+        }
+    }
+
+    [Fact]
     public async Task Two_open_portals_of_one_statement_should_keep_their_own_values()
     {
         using var probe = await CreateAsync("portals", Tables + "; COMMIT; BEGIN");

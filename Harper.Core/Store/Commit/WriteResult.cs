@@ -35,7 +35,7 @@ internal readonly record struct WriteResult(CommitResult.Written? Written, Opera
 
     public static OperationError ErrorOf(CommitResult.Rejected rejected) => rejected.Reason switch
     {
-        _ when rejected.State is { } state =>
+        _ when rejected is { State: { } state, Reason: not CommitRejection.Overloaded } =>
             new OperationError(ErrorOf(rejected with { State = null }).Status, rejected.Message) { Sql = (state, null), Violation = rejected.Violation },
         CommitRejection.KeyTaken or CommitRejection.StaleLoan => Replan(rejected.Message),
         CommitRejection.Overloaded => Later(503, rejected.Message, 1, rejected.Case),

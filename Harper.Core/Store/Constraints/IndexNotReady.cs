@@ -1,3 +1,4 @@
+using Harper.Core.Commit;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 
@@ -6,9 +7,18 @@ namespace Harper.Core.Constraints;
 /// <summary>The refusal of a write whose constraint needs an index that is still being built. A leader sends only the message, so that identifies it.</summary>
 internal static class IndexNotReady
 {
-    private const string Prefix = "Nothing was written, because a constraint needs an index that is still being built";
+    /// <summary>PostgreSQL's object_in_use. A rejection carries it from the leader to the node of the session.</summary>
+    public const string State = "55006";
 
-    public static OperationError Error(TableDefinition table) => new(503, $"{Prefix} on '{table.Name}': try again");
+    public static OperationError Error(TableDefinition table) =>
+        new(503, $"Nothing was written, because a constraint needs an index that is still being built on '{table.Name}': try again")
+        {
+            Sql = (State, null),
+        };
 
-    public static bool Is(string message) => message.StartsWith(Prefix, StringComparison.Ordinal);
+    public static bool Is(string message) => message.StartsWith("Nothing was written, because a constraint needs an index", StringComparison.Ordinal);
+
+    public static bool Is(OperationError error) => error is { Status: 503, Sql.State: State };
+
+    public static bool Is(CommitResult result) => result is CommitResult.Rejected { Reason: CommitRejection.Overloaded, State: State };
 }

@@ -104,7 +104,7 @@ public sealed class IndexBuildSpecs : IDisposable
         Assert.IsType<CommitResult.Written>(Decide(Change(Unique).Writes));
 
         _node.Reopen();
-        Assert.True(IndexNotReady.Is(Refused([duplicate]).Message));
+        Assert.True(IndexNotReady.Is(Refused([duplicate])));
         while (_node.Engine.Catalog.HasIndexBuilds) _node.Commit(new IndexBuilds.Slice());
         Assert.Equal(CommitRejection.RecordExists, Refused([duplicate]).Reason);
     }

@@ -159,7 +159,8 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             host.Session.Discard();
         }
 
-        var verb = _statement is PgStatement.CopyIn ? "COPY" : plan.Mode == WriteMode.Insert ? "INSERT 0" : plan.Mode.ToString().ToUpperInvariant();
+        var verb = _statement is PgStatement.CopyIn ? "COPY" : plan.Mode == WriteMode.Insert ? "INSERT 0"
+            : plan.Mode == WriteMode.Update ? "UPDATE" : "DELETE";
         return (plan, records, new PgWritten($"{verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false)));
     }
 
@@ -172,6 +173,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     public static TableAccess Open(WriteLowering plan, DataSession data)
     {
         DatabaseLookup.RefuseSystem(plan.Table.Database);
+        if (data.Caller.SuperUser) return data.Table(plan.Table.Database, plan.Table.Definition.Name, DataOperations.Needed(plan.Mode));
         if (plan is { Inserted: not null, Change: { } update }) Allowed(WriteMode.Update, update.Columns);
         if (plan.Arbiters.Exists(column => !plan.Table.MayRead(column))) throw Denied();
         if (plan.ArbiterIndexes.SelectMany(index => index.Reads).Any(name => plan.Table.Find(name) is not { } column || !plan.Table.MayRead(column)))
@@ -189,12 +191,19 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     }
 
     /// <summary>They are computed and printed before the commit, so that no error follows a write that is stored.</summary>
-    private static async Task<object?[][]> ReturnedAsync(WriteLowering plan, PgLowering lowering) => plan.Returning is not var (query, columns) ? []
-        : await lowering.Rows(query).Select(row =>
+    private static async ValueTask<object?[][]> ReturnedAsync(WriteLowering plan, PgLowering lowering)
+    {
+        if (plan.Returning is not var (query, columns)) return [];
+        if (lowering.LookupOf(query) is not { } lookup) return await lowering.PlannedRows(query).Select(Printed).ToArrayAsync().ConfigureAwait(false);
+        return await lookup.FindAsync().ConfigureAwait(false) is { } only ? [Printed(lookup.Project(only))] : [];
+
+        object?[] Printed(object?[] row)
         {
-            lowering.Run.Hold(columns.Zip(row, (column, value) => SqlValue.Size(value is null ? null : PgText.Of(value, column.Type, lowering.Context))).Sum());
+            for (var index = 0; index < columns.Count; index++)
+                lowering.Run.Hold(SqlValue.Size(row[index] is { } value ? PgText.Of(value, columns[index].Type, lowering.Context) : null));
             return row;
-        }).ToArrayAsync().ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Only the commit gives the times that the node assigns.</summary>
     private static void Stamp(WriteLowering plan, object?[][] rows, double provisional, Stamp commit)

@@ -36,7 +36,8 @@ internal sealed class ConstrainedWrites
     public static bool Concerns(TableState table) => table.Definition.Declaration is not null || table.Name == HiddenTables.Sequences;
 
     public static CommitResult.Rejected RefusalOf(OperationError error) =>
-        IndexNotReady.Is(error.Message) || IntentConflict.Is(error.Message) ? new(CommitRejection.Overloaded, error.Message) :
+        IndexNotReady.Is(error) ? new(CommitRejection.Overloaded, error.Message) { State = IndexNotReady.State } :
+        IntentConflict.Is(error.Message) ? new(CommitRejection.Overloaded, error.Message) :
         new(error.Status switch { 409 => CommitRejection.RecordExists, 413 => CommitRejection.TooLarge, _ => CommitRejection.InvalidValue }, error.Message)
         {
             State = error.Sql?.State,

@@ -63,7 +63,7 @@ internal static class Restarts
                 reason = ++restarts < MaxRestarts ? restart.Reason : throw PgTransaction.Overtaken();
                 continue;
             }
-            catch (OperationError error) when (IndexNotReady.Is(error.Message) && parts.Sql.Time.GetElapsedTime(first) < parts.Limits.LockWait)
+            catch (OperationError error) when (IndexNotReady.Is(error) && parts.Sql.Time.GetElapsedTime(first) < parts.Limits.LockWait)
             {
                 await Task.Delay(IndexPause, cancellation).ConfigureAwait(false);
                 (reason, began, waitedBefore) = (RestartReason.IndexBuilding, parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
