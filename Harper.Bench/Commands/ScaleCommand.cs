@@ -12,7 +12,7 @@ internal static class ScaleCommand
     [
         new SchemaChanges(), new TableDump(), new LockWaiters(), new LargeWrites(),
         new KeyAccess(), new QueueHead(), new SpaceAfterDeletes(), new FileUploads(), new ManyTables(), new IndexBuild(), new AddedColumn(),
-        new IndexedQueries(),
+        new IndexedQueries(), new TypedScans(),
     ];
 
     private static readonly Option<int> Size = new("--size")

@@ -5,7 +5,6 @@ using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
-using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Postgres;
 
