@@ -77,7 +77,8 @@ internal sealed class PgCommands(PgSession session, PgReplies replies, bool isLa
         {
             case "SAVEPOINT" or "RELEASE" or "ROLLBACK":
                 NeedBlock(_transaction, "A savepoint");
-                if (tag == "SAVEPOINT") await _transaction.Large.SpillIfFullAsync(session.Caller, isSavepoint: true, session.Cancellation).ConfigureAwait(false);
+                if (tag == "SAVEPOINT")
+                    await _transaction.Large.SpillIfFullAsync(session.Caller, isSavepoint: true, session.Cancellation).ConfigureAwait(false);
                 if (tag == "SAVEPOINT") _transaction.Save(name);
                 else if (tag == "RELEASE") _transaction.Release(name, isUndone: false);
                 else await RollBackToAsync(name).ConfigureAwait(false);

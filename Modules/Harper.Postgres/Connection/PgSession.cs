@@ -6,7 +6,6 @@ using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Postgres;
 using Harper.Core.Sql.Postgres;
-using Harper.Core.Transactions;
 
 namespace Harper.Actors.Postgres;
 

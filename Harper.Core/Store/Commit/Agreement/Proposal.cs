@@ -5,7 +5,6 @@ using Harper.Core.Keys;
 using Harper.Core.Permissions;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
-using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 

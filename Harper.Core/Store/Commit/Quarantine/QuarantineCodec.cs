@@ -4,7 +4,6 @@ using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
-using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Commit;

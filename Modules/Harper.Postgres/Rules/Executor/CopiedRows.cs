@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Harper.Core.Operations;
-using Harper.Core.Sql.Syntax;
 using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Sql.Postgres;

@@ -5,7 +5,6 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
-using Harper.Core.Sql.Kinds;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 

@@ -4,7 +4,6 @@ using Harper.Core.Agreement;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
-using Harper.Core.Transactions;
 
 namespace Harper.Actors.Postgres;
 
