@@ -23,7 +23,7 @@ internal static class LargeTableCommand
         Console.WriteLine(ScaleMeter.Header);
         try
         {
-            using var target = new HarperTarget(ours, folder);
+            using var target = new HarperTarget(ours, folder, LargeTable.Schema);
             ScaleMeter meter;
             using (var sql = new ScaleConnection(target)) meter = new ScaleMeter(target, sql);
             new LargeTable(ours, target, meter, folder).Run((long)(parse.GetValue(Rows) * settings.Trial), TimeSpan.FromMinutes(parse.GetValue(LoadMinutes)));

@@ -16,10 +16,10 @@ internal sealed class HarperTarget : IScaleTarget
     private readonly BenchNode _node;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
 
-    public HarperTarget(SystemUnderTest system, string folder)
+    public HarperTarget(SystemUnderTest system, string folder, string schema = "")
     {
         _node = new BenchNode(system, "node", Address, folder) { PostgresPort = Port };
-        _node.AddApplication("uploads", ("schema.graphql", "type Upload @table @export { id: Int @primaryKey content: Blob }"));
+        _node.AddApplication("uploads", ("schema.graphql", "type Upload @table @export { id: Int @primaryKey content: Blob } " + schema));
         _node.Start();
         var login = Encoding.UTF8.GetBytes($"{BenchNode.User}:{BenchNode.Password}");
         _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(login));

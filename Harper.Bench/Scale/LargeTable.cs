@@ -11,17 +11,19 @@ namespace Harper.Bench.Scale;
 /// <summary>Takes one table through a load, key access, a restart, a node's join and a dump. Two integers and bulk inserts keep the load cheap.</summary>
 internal sealed class LargeTable(SystemUnderTest system, HarperTarget target, ScaleMeter meter, string folder)
 {
+    public const string Schema = "type reading @table { id: Int @primaryKey value: Int }";
+
     private const int BatchRows = 10_000, Loaders = 3, MaxRuns = 10_000, Values = 100, LoadSteps = 10;
 
     private static readonly TimeSpan JoinDeadline = TimeSpan.FromHours(2);
 
     private readonly Random _random = new(1);
+    private int _runs;
     private long _rows;
 
     public void Run(long rows, TimeSpan loadTime)
     {
-        target.Node.AddApplication("readings", ("schema.graphql", "type reading @table { id: Int @primaryKey value: Int }"));
-        Restart();
+        _runs = (int)Math.Clamp(rows / 1000, 10, MaxRuns);
         var watch = Stopwatch.StartNew();
         Load(Math.Max(Values, rows / 100));
         AccessByKey();
@@ -65,9 +67,8 @@ internal sealed class LargeTable(SystemUnderTest system, HarperTarget target, Sc
     private void AccessByKey()
     {
         using var sql = new ScaleConnection(target);
-        var runs = (int)Math.Min(_rows, MaxRuns);
-        Repeat("read", runs, id => $"SELECT value % {Values} FROM reading WHERE id = {id}");
-        Repeat("update", runs / 2, id => $"UPDATE reading SET value = value + {Values} WHERE id = {id} RETURNING value % {Values}");
+        Repeat("read", _runs, id => $"SELECT value % {Values} FROM reading WHERE id = {id}");
+        Repeat("update", _runs / 2, id => $"UPDATE reading SET value = value + {Values} WHERE id = {id} RETURNING value % {Values}");
 
         void Repeat(string name, int times, Func<long, string> statement) => meter.Repeat($"{name} by key, {_rows:n0} rows", times, _ =>
         {

@@ -103,7 +103,7 @@ public sealed partial class MigrationUnderLoadSpecs
         return Wait.UntilAsync(() => Volatile.Read(ref _acknowledged) > before, "transfers commit", (int)Deadline.TotalSeconds);
     }
 
-    /// <summary>Kills the leader while a follower runs the statement, or just after it. Like a migration tool, it repeats a statement that has failed.</summary>
+    /// <summary>Kills the leader while a follower runs the statement, or just after it. A statement that fails is repeated.</summary>
     private async Task MigrateAsync(string statement, string tag, Func<TestNode, Task>? afterFailure = null)
     {
         await WaitForTransfersAsync();

@@ -31,7 +31,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     /// </summary>
     private readonly Lock _changing = new();
     private volatile DatabaseCatalog _catalog;
-    private volatile Storage.Layout.StoredTable[] _tables = [];
+    private volatile ImmutableSortedDictionary<int, Storage.Layout.StoredTable> _tables = ImmutableSortedDictionary<int, Storage.Layout.StoredTable>.Empty;
     private volatile ReplicationPositions _positions;
     private volatile ReplicationPositions? _writing;
     private volatile ReplicationPositions? _shown;
@@ -43,7 +43,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         _state = state;
         _log = new LogScan(state);
         _catalog = state.Catalog();
-        _tables = ListTables();
+        ListTables(changed: null);
         _positions = state.Positions;
         state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);
         _statistics = Measure(before: null, []);
@@ -120,7 +120,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
 
     IEnumerable<TableState> IDatabaseEngine.TableStates => _state.ById.Values;
 
-    IEnumerable<Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => _tables;
+    IEnumerable<Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => _tables.Values;
 
     Journal.JournalMark? IDatabaseEngine.Journal => _state.Journal;
 
@@ -247,7 +247,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         {
             _state = state;
             _log = new LogScan(state);
-            PublishCatalog();
+            PublishCatalog(changed: null);
             (_positions, _writing, _shown) = (state.Positions, null, null);
         }
 
@@ -391,21 +391,24 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         _state.Commits++;
         if (group.HasRoutedChanges) _state.Shares = _state.Shares.After(group.Logged, _state.Self);
         var before = _catalog;
-        if (group.SchemaChanged) PublishCatalog();
+        if (group.SchemaChanged) PublishCatalog(group.ChangedTables);
         if (owesSync) _shown = positions;
         else (_positions, _shown) = (positions, null);
         _statistics = Measure(before, group.ChangedTables);
     }
 
-    private void PublishCatalog()
+    private void PublishCatalog(HashSet<TableState>? changed)
     {
-        _catalog = _state.Catalog();
+        _catalog = _state.Catalog(changed);
         Interlocked.Increment(ref _catalogChanges);
-        _tables = ListTables();
+        ListTables(changed);
     }
 
-    private Storage.Layout.StoredTable[] ListTables() =>
-        [.. StoredTables.Where(table => table.DroppedAt is not null || !HiddenTables.Has(table.Definition.Name))];
+    private void ListTables(HashSet<TableState>? changed)
+    {
+        var listed = (changed ?? _state.ById.Values).Where(table => table.IsDropped || !HiddenTables.Has(table.Name));
+        _tables = (changed is null ? _tables.Clear() : _tables).SetItems(listed.Select(table => KeyValuePair.Create(table.Id, table.Stored)));
+    }
 
     private ImmutableDictionary<TableName, long> RowCounts(DatabaseCatalog? before, HashSet<TableState> changed)
     {

@@ -148,15 +148,21 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The store was opened anew for the group that is being committed.</summary>
     public bool IsReopened { get; set; }
 
-    public DatabaseCatalog Catalog() => new(Name, ForReaders(hidden: false))
+    /// <param name="changed">The tables whose definitions differ from those in <see cref="Published"/>; null: any may.</param>
+    public DatabaseCatalog Catalog(HashSet<TableState>? changed = null)
     {
-        Schema = Schema,
-        Successors = Successors,
-        Hidden = ForReaders(hidden: true),
-        Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Key == pair.Value.Name ? pair.Value.Definition : StageOf(pair.Value, pair.Key)),
-        HasRenamedTables = LastRenameAt > 0,
-        OnceStrict = StrictGuard.DroppedOf(this),
-    };
+        Dictionary<TableName, TableDefinition> visible = new(Tables.Count), hidden = [];
+        foreach (var (name, table) in Tables) (HiddenTables.Has(name) ? hidden : visible).Add(name, table.ForReaders());
+        return new(Name, visible.ToFrozenDictionary())
+        {
+            Schema = Schema,
+            Successors = Successors,
+            Hidden = hidden.ToFrozenDictionary(),
+            Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Key == pair.Value.Name ? pair.Value.Definition : StageOf(pair.Value, pair.Key)),
+            HasRenamedTables = LastRenameAt > 0,
+            OnceStrict = changed is null || StrictGuard.DroppedOf(changed).Count > 0 ? StrictGuard.DroppedOf(ById.Values) : Published.OnceStrict,
+        };
+    }
 
     /// <summary>The table that takes the changes of this name, which may be that of its stage; null: there is none.</summary>
     public TableState? FindRows(TableName name) =>
@@ -175,14 +181,6 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>A connection binds each name to an id, so the stage needs another than the table that it has become.</summary>
     private static TableDefinition StageOf(TableState table, TableName stage) =>
         table.Definition with { Name = stage, Id = table.Id | 0x1000_0000, DroppedUpTo = table.Definition.Declaration!.Life.SwappedAt };
-
-    private FrozenDictionary<TableName, TableDefinition> ForReaders(bool hidden) =>
-        Tables.Where(pair => HiddenTables.Has(pair.Key) == hidden)
-            .ToFrozenDictionary(pair => pair.Key, pair => ForReaders(pair.Value).Hiding(pair.Value.Builds));
-
-    private static TableDefinition ForReaders(TableState table) =>
-        DynamicAttributes.ForReaders(table.Stored) is var definition && table.FormerValues?.Shown is { } former && !former.IsSame(definition.Former)
-            ? definition with { Former = former } : definition;
 }
 
 /// <summary>How much is set aside, and when the next of it may be released.</summary>

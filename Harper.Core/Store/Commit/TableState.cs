@@ -27,6 +27,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     private ShapePlan? _lastPlan;
     private ExpiryRule? _expiry;
     private DirtyTables? _dirtyTables;
+    private (StoredTable Stored, FormerValues? Former, ImmutableArray<IndexBuild> Builds, TableDefinition Definition) _forReaders;
 
     // The greatest key, or that of a deleted row: no stored row has a greater one.
     private byte[] _greatest = [];
@@ -158,6 +159,20 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
         if (IsAboveAll(key)) return true;
         if (Threshold.BusyTable.IsReached(_appended, BusyRows)) _recent ??= new RecentKeys(Greatest);
         return _recent?.Excludes(key) == true;
+    }
+
+    /// <summary>The definition in the catalog. It stays the same object while other tables change, and so do the caches that are keyed by it.</summary>
+    public TableDefinition ForReaders()
+    {
+        var former = FormerValues?.Shown;
+        if (!ReferenceEquals(_forReaders.Stored, Stored) || !ReferenceEquals(_forReaders.Former, former) || _forReaders.Builds != Builds)
+        {
+            var definition = DynamicAttributes.ForReaders(Stored);
+            if (former?.IsSame(definition.Former) == false) definition = definition with { Former = former };
+            _forReaders = (Stored, former, Builds, definition.Hiding(Builds));
+        }
+
+        return _forReaders.Definition;
     }
 
     public bool IsBuilding(AttributeDefinition attribute) => !Builds.IsEmpty && Builds.Any(build => build.IsOf(attribute) && !build.IsComplete);

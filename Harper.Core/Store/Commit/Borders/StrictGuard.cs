@@ -18,8 +18,8 @@ internal sealed class StrictGuard : WriteGuard
     public static void OnOpened(DatabaseState state) => state.HasBorders = state.ById.Values.Any(table => table.Definition.IsStrict);
 
     /// <inheritdoc cref="DatabaseCatalog.OnceStrict"/>
-    public static FrozenSet<TableName> DroppedOf(DatabaseState state) =>
-        state.ById.Values.Where(table => table is { IsDropped: true, Definition.IsStrict: true }).Select(table => table.Name).ToFrozenSet();
+    public static FrozenSet<TableName> DroppedOf(IEnumerable<TableState> tables) =>
+        tables.Where(table => table is { IsDropped: true, Definition.IsStrict: true }).Select(table => table.Name).ToFrozenSet();
 
     public static bool IsOutside(DatabaseState state, TableDefinition table) =>
         table is { IsStrict: true, Residency.Rule: var rule } && rule.Placements.Any(place => !place.Admits(state.Self, state.Settings.Shard));

@@ -72,8 +72,9 @@ internal static class DeclaredIndexing
             TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Indexes = [.. wanted] } });
         }
 
+        IEnumerable<TableState> candidates = state.HasDeclaredIndexes || state.HasUncheckedIndexes ? state.Tables.Values : group.ChangedTables;
         state.HasStaleIndexes = state.HasUncheckedIndexes = false;
-        state.HasDeclaredIndexes = state.Tables.Values.Any(table => !table.Definition.Indexes.IsEmpty);
+        state.HasDeclaredIndexes = candidates.Any(table => !table.Definition.Indexes.IsEmpty);
     }
 
     /// <summary>Notes that an operation wants an index, or no longer does. <see cref="Follow"/> does the work.</summary>

@@ -81,7 +81,8 @@ internal static class SchemaEdits
 
     /// <summary>The columns whose default it gave have none afterwards.</summary>
     public static DatabaseSchema DropSequence(this DatabaseSchema schema, string name) => schema.Without(schema.Sequence(name)!)
-        .WithColumns(schema.TablesDrawingFrom(name), column => column.Sequence == name ? column with { Sequence = null, Identity = IdentityKind.None } : column);
+        .WithColumns(schema.TablesDrawingFrom(name), column =>
+            column.Sequence == name ? column with { Sequence = null, Identity = IdentityKind.None } : column);
 
     /// <summary>Gives an enum another name or other labels, also in its columns. Rows hold labels, so a renamed one needs a rewrite.</summary>
     public static DatabaseSchema ChangeEnum(this DatabaseSchema schema, string old, EnumDeclaration changed) => schema.Without(schema.Enum(old)!).With(changed)
@@ -95,7 +96,8 @@ internal static class SchemaEdits
             child.ForeignKeys.Select(key => key.Table == parent ? change(key) : key).OfType<ForeignKeyDeclaration>().ToImmutableArray() is var keys
             && keys.SequenceEqual(child.ForeignKeys) ? all : all.With(child with { ForeignKeys = keys }));
 
-    private static DatabaseSchema WithColumns(this DatabaseSchema schema, IEnumerable<TableDeclaration> tables, Func<ColumnDeclaration, ColumnDeclaration> change) =>
+    private static DatabaseSchema WithColumns(
+        this DatabaseSchema schema, IEnumerable<TableDeclaration> tables, Func<ColumnDeclaration, ColumnDeclaration> change) =>
         tables.Aggregate(schema, (all, table) =>
             table.Columns.Select(change).ToImmutableArray() is var columns && columns.SequenceEqual(table.Columns)
                 ? all : all.With(table with { Columns = columns }));

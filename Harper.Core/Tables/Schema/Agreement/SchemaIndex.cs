@@ -28,7 +28,8 @@ internal sealed class SchemaIndex(ImmutableDictionary<SchemaIndex.Term, Immutabl
     {
         null or TableDeclaration { StagedAs: not null } => [],
         TableDeclaration table => [.. TermsOfTable(table)],
-        SequenceDeclaration sequence => [new(By.Kind, nameof(SequenceDeclaration)), new(By.SequenceId, sequence.Id), new(By.Owner, sequence.Owner?.Table ?? "")],
+        SequenceDeclaration sequence =>
+            [new(By.Kind, nameof(SequenceDeclaration)), new(By.SequenceId, sequence.Id), new(By.Owner, sequence.Owner?.Table ?? "")],
         _ => [new(By.Kind, declaration.GetType().Name)],
     };
 

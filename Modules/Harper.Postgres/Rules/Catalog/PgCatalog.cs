@@ -344,7 +344,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private CatalogIndex LoadIndex()
     {
         var index = CatalogIndex.For(
-            new(Seen, Sight, settings.Database, [.. Databases]), () => ByOid.Values, owner => NumberedDatabases.Contains(owner.Database) ? ObjectsOf(owner) : []);
+            new(Seen, Sight, settings.Database, [.. Databases]), () => ByOid.Values,
+            owner => NumberedDatabases.Contains(owner.Database) ? ObjectsOf(owner) : []);
         foreach (var (owner, oids) in index.Renumbered)
         {
             foreach (var (part, oid) in ObjectsOf(owner).Zip(oids)) part.Oid = oid;

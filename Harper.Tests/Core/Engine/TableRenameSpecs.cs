@@ -1,0 +1,77 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Core.Engine;
+
+/// <summary>Renames without a rewrite (ADR 47). The simulation covers them among copies and faults.</summary>
+public sealed class TableRenameSpecs : IDisposable
+{
+    private static readonly TableName A = new("a"), B = new("b"), C = new("c");
+
+    private readonly TestDatabase _node = new(withTable: false);
+    private readonly Declaring _leader = new(Guid.NewGuid());
+    private readonly List<CommitRequest.Remote> _decided = [];
+
+    public TableRenameSpecs()
+    {
+        Change(schema => schema.With(Declaring.Table("a")).With(Declaring.Table("b")));
+        Decide([Declaring.Put("a", "first"), Declaring.Put("b", "second")]);
+    }
+
+    [Fact]
+    public void The_log_should_keep_the_names_of_their_time_when_two_tables_exchange_them()
+    {
+        Change(schema => Declaring.Renamed(Declaring.Renamed(Declaring.Renamed(schema, "a", "c"), "b", "a"), "c", "b"));
+        Decide([Declaring.Put("a", "third")]);
+        _node.Reopen();
+
+        using var view = _node.Engine.OpenView(_node.Now);
+        Assert.Equal(["id=second", "id=third"], Declaring.Rows(view, view.Catalog.Find(A)!));
+        Assert.Equal((2, 1), (_node.Engine.Counts.Rows[A], _node.Engine.Counts.Rows[B]));
+        var logged = _node.Engine.ReadLog(0, 1 << 20).Transactions.SelectMany(entry => entry.Changes).Select(one => one.Change.Table);
+        Assert.Equal([A, B, A], logged.Where(table => table != HiddenTables.Schema));
+    }
+
+    [Fact]
+    public void A_node_that_was_not_sent_the_former_name_should_count_the_table_as_incomplete()
+    {
+        Change(schema => Declaring.Renamed(schema, "a", "c"));
+        using var peer = new TestDatabase(withTable: false);
+        foreach (var request in _decided)
+        {
+            var passing = request.Transaction.Changes.RemoveAll(change => SchemaRow.SubjectOf(change.Table, change.Key) == A);
+            peer.Commit(request with { Transaction = request.Transaction with { Changes = passing }, Under = TableFilter.AllBut([A]) });
+        }
+
+        Assert.NotNull(peer.Engine.Catalog.Find(C));
+        Assert.Equal(TableFilter.AllBut([A, C]), peer.Engine.Positions.CoveredOf(_leader.Last.Origin));
+    }
+
+    [Fact]
+    public void A_comparison_should_not_merge_rows_into_the_next_table_of_their_name()
+    {
+        var (compared, written) = (_node.Engine.Catalog.Find(A), _decided[^1].Transaction);
+        Change(schema => Declaring.Renamed(Declaring.Renamed(schema, "a", "c"), "b", "a"));
+
+        var merge = new CommitRequest.MergeRows([new(written.Changes[0], written.Stamp)], new NodeName("peer")) { Compared = compared };
+
+        Assert.IsType<CommitResult.Rejected>(_node.Commit(merge));
+    }
+
+    public void Dispose() => _node.Dispose();
+
+    private void Change(Func<DatabaseSchema, DatabaseSchema> change) => Decide(Declaring.Changing(_node.Engine.Catalog, change).Writes);
+
+    private void Decide(IEnumerable<LocalWrite> writes) => Assert.IsType<CommitResult.Written>(_leader.Decide(_node.Engine, Commit, _node.Now, writes));
+
+    private CommitResult Commit(CommitRequest request)
+    {
+        if (request is CommitRequest.Remote remote) _decided.Add(remote);
+        return _node.Commit(request);
+    }
+}
