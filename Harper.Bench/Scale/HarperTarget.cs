@@ -29,7 +29,7 @@ internal sealed class HarperTarget : IScaleTarget
 
     public string ConnectionString =>
         $"Host={Address};Port={Port};Database=data;Username={BenchNode.User};Password={BenchNode.Password};"
-        + "Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable;Command Timeout=3600";
+        + "Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable;Timeout=300;Command Timeout=3600";
 
     public BenchNode Node => _node;
 
