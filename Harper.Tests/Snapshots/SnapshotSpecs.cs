@@ -10,7 +10,6 @@ using Harper.Core.Snapshots;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
-using Harper.Core.Values;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Support.Records;
@@ -224,20 +223,22 @@ public sealed class SnapshotSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_transfer_should_resume_after_restarts_unless_the_log_was_trimmed(bool trims)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_transfer_should_resume_after_restarts_unless_the_log_was_trimmed_or_a_table_dropped(bool trims, bool drops)
     {
         _pair.BeginCopy();
         var first = _pair.Transfer(upTo: 1);
         var reached = _pair.Incoming.Progress!.Offset;
         Source.Write(Delete("a"));
+        if (drops) Source.Commit(new CommitRequest.Schema([new SchemaEdit.DropTable(Other)]));
         if (trims) Source.Commit(new CommitRequest.TrimLog(Source.Engine.Positions.Head));
         _pair.Restart();
 
         var second = _pair.Transfer();
         _pair.Install();
-        Assert.Equal(trims ? (false, 0, 2) : (true, reached, 3), (second.Manifest.Id == first.Manifest.Id, second.Offset, Rows(Dogs).Count));
+        Assert.Equal(trims || drops ? (false, 0, 2) : (true, reached, 3), (second.Manifest.Id == first.Manifest.Id, second.Offset, Rows(Dogs).Count));
     }
 
     [Theory]
@@ -256,6 +257,19 @@ public sealed class SnapshotSpecs : IDisposable
             if (step == "committed") File.WriteAllText(Path.Combine(_pair.ReceiverFolder, "999999.log"), "of the old store");
         });
         Assert.Equal(3, Rows(Dogs, "age").Count);
+    }
+
+    [Fact]
+    public void The_receiver_should_have_neither_nodes_journal_so_that_its_bucket_takes_a_new_base()
+    {
+        Source.Commit(new CommitRequest.KeepJournal(Guid.NewGuid()));
+        _pair.BeginCopy();
+        Receiver.Write(Insert("mine"));
+        Receiver.Commit(new CommitRequest.KeepJournal(Guid.NewGuid()));
+        _pair.Transfer();
+        Assert.NotNull(Receiver.Engine.State.Journal);
+        _pair.Install();
+        Assert.Null(Receiver.Engine.State.Journal);
     }
 
     [Fact]

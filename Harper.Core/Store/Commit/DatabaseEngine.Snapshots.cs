@@ -42,10 +42,11 @@ public sealed partial class DatabaseEngine
             _statistics = Measure(before: null, []);
             return true;
         }
-        catch (StoreException exception)
+        catch (Exception exception)
         {
             // Recovery finds either the old content or the new.
-            (_failed, _state.Successors) = (exception, successors);
+            _failed = new StoreException(StoreFault.Failed, exception.Message, exception);
+            _state.Successors = successors;
             throw;
         }
         finally

@@ -109,7 +109,7 @@ internal sealed class GroupSealing
             if (row.Changed && !row.Table.IsDropped)
                 _rows.Add(row);
         var mayHaveBlobs = group.State.Blobs.Any;
-        if (!RowsAreInOrder()) _rows.Sort(Compare);
+        RunSort.Sort(CollectionsMarshal.AsSpan(_rows), Compare);
         PrepareSurveys(group.State);
         foreach (var row in _rows)
         {
@@ -156,14 +156,6 @@ internal sealed class GroupSealing
     private static Row? Kept(Row? row) => row is { IsPassing: true } ? null : row;
 
     private static int Compare(PendingRow left, PendingRow right) => left.Table.Id != right.Table.Id ? left.Table.Id.CompareTo(right.Table.Id) : left.Key.CompareTo(right.Key);
-
-    /// <summary>Copies and most loads come in the order of their keys, and sorting would still compare each row ten times.</summary>
-    private bool RowsAreInOrder()
-    {
-        for (var i = 1; i < _rows.Count; i++)
-            if (Compare(_rows[i - 1], _rows[i]) > 0) return false;
-        return true;
-    }
 
     private void Count(PendingRow row)
     {

@@ -26,6 +26,9 @@ internal sealed record SnapshotManifest(Guid Id, NodeName Source)
 
     public required long Rows { get; init; }
 
+    /// <summary>See <see cref="SnapshotRules.UnloggedDrops"/>.</summary>
+    public required long UnloggedDrops { get; init; }
+
     public ImmutableArray<StoreFile> Files
     {
         get;
@@ -54,7 +57,7 @@ internal sealed record SnapshotManifest(Guid Id, NodeName Source)
         to.Guid(Id).Text(Source.Value).Text(Terms).Double(Head);
         PositionsStore.WriteVector(to, Vector);
         PositionsStore.WriteVector(to, Newest);
-        to.Byte(Convert.ToByte(HasAllChanges)).Number(Rows).Number(Files.Length);
+        to.Byte(Convert.ToByte(HasAllChanges)).Number(Rows).Number(UnloggedDrops).Number(Files.Length);
         foreach (var file in Files) to.Text(file.Name).Number(file.Length);
         return to;
     }
@@ -67,6 +70,7 @@ internal sealed record SnapshotManifest(Guid Id, NodeName Source)
         Newest = PositionsStore.ReadVector(ref from),
         HasAllChanges = from.Byte() != 0,
         Rows = from.Number(),
+        UnloggedDrops = from.Number(),
         Files = ReadFiles(ref from),
     };
 

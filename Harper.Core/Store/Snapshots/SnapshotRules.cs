@@ -4,6 +4,7 @@ using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
+using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Snapshots;
 
@@ -42,6 +43,9 @@ internal static class SnapshotRules
     /// <summary>Whether the log still has everything that the receiver needs after the snapshot (rule 13).</summary>
     public static bool LogContinues(SnapshotManifest manifest, ReplicationPositions positions) => positions.Floor.All(
         floor => Math.Min(floor.Value, positions.Through.GetValueOrDefault(floor.Key)) <= manifest.Vector.GetValueOrDefault(floor.Key));
+
+    /// <summary>Counts the drops that a disconnected receiver would miss. A transfer does not resume after another of them.</summary>
+    public static int UnloggedDrops(IEnumerable<StoredTable> tables) => tables.Count(table => table is { DroppedAt: not null, Definition.IsOfSql: false });
 
     private static string? CommonObstacle(ReplicationPositions positions, DatabaseCatalog catalog, NodeName self)
     {

@@ -89,8 +89,10 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         _commitsAtOnce = false;
     }
 
-    public SessionMoment Moment() =>
-        new(Now, Engine.Positions, Engine.Catalog) { IsUnsynced = Engine.Counts.IsUnsynced, SyncedRun = Engine.Counts.SyncedRun, Snapshot = Snapshots?.Progress };
+    public SessionMoment Moment() => new(Now, Engine.Positions, Engine.Catalog)
+    {
+        IsUnsynced = Engine.Counts.IsUnsynced, SyncedRun = Engine.Counts.SyncedRun, Snapshot = Snapshots?.Progress,
+    };
 
     /// <summary>Null: the node copies row by row.</summary>
     public DatabaseSnapshots? Snapshots { get; private set; }

@@ -37,7 +37,8 @@ internal sealed class OutgoingSnapshots(DatabaseEngine engine, IStoreFolders fol
         if (request.Format < MetaKeys.LatestFormat) throw new SnapshotException("the peer runs an earlier release");
         Touch(peer, now);
         if (SnapshotMessage.Read(folder.ReadLabel()) is SnapshotMessage.Start { Manifest: var kept }
-            && kept.Id == request.Id && request.Offset <= kept.Bytes && IsValid(kept, filter))
+            && kept.Id == request.Id && request.Offset <= kept.Bytes && IsValid(kept, filter)
+            && kept.UnloggedDrops == SnapshotRules.UnloggedDrops(engine.ReadStoredTables()))
         {
             return new SnapshotMessage.Start(kept, request.Offset);
         }

@@ -47,6 +47,7 @@ internal sealed class SnapshotExport(DatabaseState state, TableFilter filter, lo
             Newest = positions.Through.SetItems(positions.Seen.Where(seen => seen.Value > positions.Through.GetValueOrDefault(seen.Key))),
             HasAllChanges = state.Quarantine.Transactions == 0 && positions.Covers.Values.All(covered => sent.TrueForAll(table => covered.Allows(table.Name))),
             Rows = sent.Sum(table => table.Rows),
+            UnloggedDrops = SnapshotRules.UnloggedDrops(state.ById.Values.Select(table => table.Stored)),
         };
     }
 
