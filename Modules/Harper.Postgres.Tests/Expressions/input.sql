@@ -55,3 +55,10 @@ SELECT 'today'::time
 SELECT 'epoch'::time
 SELECT 'allballs'::time
 SELECT timestamp 'today 10:30' - current_date, timestamptz '10:30+02 tomorrow' - current_date, timestamptz '(now())' = now(), date 'now()' = current_date
+-- A repeated statement is bound with placeholders, and still reports an invalid constant.
+CREATE TABLE fee (amount numeric(5, 2))
+INSERT INTO fee VALUES ('1.5')
+INSERT INTO fee VALUES ('2.5')
+INSERT INTO fee VALUES ('3.5')
+INSERT INTO fee VALUES ('many')
+INSERT INTO fee VALUES ('4.5')

@@ -188,7 +188,9 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         {
             if (IsDescribed && value.Parameter > 0 && types[value.Parameter - 1] == PgType.Unknown) types[value.Parameter - 1] = to;
             if (ParsedPerExecution(value, to) is { } placeholder) return placeholder;
-            if (value.Value is not Literal { Value: string text }) return new Typed(value.Value, to);
+
+            // A placeholder gets here if its text is invalid, and must raise the same error as a literal.
+            if (WithValue(value).Value is not Literal { Value: string text }) return new Typed(value.Value, to);
             var parsed = PgText.Parse(text, to, context);
             _constants?.Add(value.At, text, parsed, to);
             return Typed.Of(value.At, parsed, to);
