@@ -96,7 +96,8 @@ internal sealed class IndexDice(int seed)
         var terms = index.IsInverted ? "a" : string.Join(", ", order.Select(term => $"{term.Text} {(isReversed ? Reversed(term.Options) : term.Options)}"));
         var page = $"ORDER BY {terms}, {Pick(["id", "id", "id DESC", "f, id"])} LIMIT {Pick([1, 3, 40])} OFFSET {Pick([0, 0, 5])}";
         var outer = $"(SELECT id AS other, {first} AS sought FROM @t WHERE id IN ({_random.Next(_rows)}, {_random.Next(_rows)})) o";
-        var tie = $"{first} {(index.IsInverted ? "@>" : "=")} sought AND {index.Predicate ?? "true"}";
+        var link = index.IsInverted ? "@> sought" : Pick(["= sought", "= sought", "BETWEEN sought AND sought", "= sought OR id = other + 1"]);
+        var tie = $"({first} {link}) AND {index.Predicate ?? "true"}";
         var extreme = Pick([.. index.Parts.Select(part => part.Subject.Text).Where(HasExtremes).DefaultIfEmpty("a")]);
         return _random.Next(13) switch
         {

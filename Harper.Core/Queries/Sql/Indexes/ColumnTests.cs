@@ -32,6 +32,16 @@ internal sealed class ColumnTests(IndexColumn column, ExpressionMatcher matcher)
         return matcher.FormOf(column, second) is { } other ? Test(other, swapped, call with { Arguments = [second, subject] }, isNegated) : null;
     }
 
+    /// <summary>The text with which every match of a regular expression begins.</summary>
+    private static string PrefixOf(string pattern)
+    {
+        if (!pattern.StartsWith('^') || pattern.Contains('|') || pattern.Contains("(?", StringComparison.Ordinal)) return "";
+        var end = 1;
+        while (end < pattern.Length && (char.IsLetterOrDigit(pattern[end]) || pattern[end] is ' ' or '-' or '_' or '/' or ':' or '@')) end++;
+        var isLastOptional = end > 1 && end < pattern.Length && pattern[end] is '*' or '?' or '{';
+        return pattern[1..(isLastOptional ? end - 1 : end)];
+    }
+
     private AllowedKeys? Is(KeyForm form, Expression operand, bool isNegated)
     {
         if (!matcher.TryEvaluate(operand, out var value)) return null;
@@ -58,6 +68,7 @@ internal sealed class ColumnTests(IndexColumn column, ExpressionMatcher matcher)
             ("<" or "<=" or ">" or ">=", [var bound]) => Compared(form, isNegated ? Opposite(operation) : operation, bound),
             ("~~", [string pattern]) when !isNegated => Prefixed(form, pattern, "%_\\"),
             ("~~", [string pattern, string escape]) when !isNegated => Prefixed(form, pattern, "%_" + escape),
+            ("~", [string pattern]) when !isNegated && Prefixed(form, PrefixOf(pattern), "") is { } begun => begun with { IsExact = false },
             ("starts_with" or "STARTS_WITH" or "^@", [string prefix]) when !isNegated => Prefixed(form, prefix, ""),
             _ => null,
         };
@@ -98,8 +109,9 @@ internal sealed class ColumnTests(IndexColumn column, ExpressionMatcher matcher)
         var prefix = string.Concat(pattern.TakeWhile(letter => letter < '\uD7FF' && !special.Contains(letter)));
         if (prefix.Length == 0 || form.Convert is not null) return null;
         var successor = prefix[..^1] + (char)(prefix[^1] + 1);
+        var isExact = special.Length == 0 ? pattern == prefix : special[2..] == "\\" && pattern == prefix + "%";
         return (Compared(form, ">=", prefix), Compared(form, "<", successor)) is ({ } low, { } high)
-            ? new AllowedKeys(low.Keys.Intersect(high.Keys), IsExact: special.Length == 0 ? pattern == prefix : special[2..] == "\\" && pattern == prefix + "%")
+            ? new AllowedKeys(low.Keys.Intersect(high.Keys), isExact)
             : null;
     }
 

@@ -69,7 +69,8 @@ internal sealed class IndexConditions(BoundTable table, TableIndex[] indexes, Fo
             }
             else if (IndexMatch.Of(index, all, _matcher) is { IsSelective: true } match && (index.IsTyped || match.Used.Any(IsNewToSearch)))
             {
-                found.Add(new SearchCondition.InIndex(match.Spans) { IsCostly = !isUnderstood && index.Columns[0].Value is Call });
+                var isCostly = !isUnderstood && index.Columns.Take(match.BoundColumns).Any(column => column.Value is Call);
+                found.Add(new SearchCondition.InIndex(match.Spans) { IsCostly = isCostly });
             }
         }
 

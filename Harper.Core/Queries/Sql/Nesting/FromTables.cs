@@ -85,6 +85,8 @@ internal static class FromTables
 
         public override IEnumerable<object?[]> Steps => rows.Steps;
 
+        public override IEnumerable<object?[]> StepsFor(int[] slots, RowWish wish) => rows.StepsFor(slots, wish);
+
         public override IEnumerable<object?> Coming(int column, int most) => rows.Coming(column, most);
 
         public override double Values(int column) => rows.Values(column);

@@ -32,6 +32,13 @@ internal sealed class KeptRows(RowSource rows, StatementState state) : RowSource
         }
     }
 
+    public override IEnumerable<object?[]> StepsFor(int[] slots, RowWish wish)
+    {
+        if (_isExplained || _kept is not null) return Steps;
+        _isExplained = true;
+        return rows.StepsFor(slots, wish);
+    }
+
     public override double Values(int column) => rows.Values(column);
 
     public override IAsyncEnumerable<object?[]> ReadAsync()

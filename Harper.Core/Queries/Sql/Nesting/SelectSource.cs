@@ -40,6 +40,9 @@ internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlR
     public override double Values(int column) =>
         Select?.Items[column].Value is Field field ? Math.Min(Estimate, run.Sizes.Values(Select.Binder.Tables[field.Table], field)) : 0;
 
+    public override IEnumerable<object?[]> StepsFor(int[] slots, RowWish wish) =>
+        Checked.Final is null ? PlanSteps.Of(Narrowed(slots, wish), null) : Steps;
+
     public override IAsyncEnumerable<object?[]> ReadAsync() => plan.Limit == 0 ? AsyncEnumerable.Empty<object?[]>() : SelectRows.Of(Checked, run);
 
     public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish)

@@ -158,11 +158,11 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
             Filtered = keys.Find(key => key.Left is Field) is { } best ? (best.Table, best.Share) : null,
             TakesKeys = keys.Exists(key => key.Right is Field),
             Search = searched is null ? null : ((Field)searched.Right, searched.Left, searchCost),
-            IndexLookup = searchCost > 2 * IndexLookup.Cost ? IndexLookupOf(table, near) : null,
+            IndexLookup = searchCost > 2 * IndexLookup.Cost ? IndexLookupOf(table, near, keys.Count > 0) : null,
         };
     }
 
-    private IndexLookup? IndexLookupOf(int table, ulong joined)
+    private IndexLookup? IndexLookupOf(int table, ulong joined, bool hasKeys)
     {
         var kind = conditions.Kinds[table];
         var on = Settled(table, joined).Where(condition => condition.Owner is not null || kind == JoinKind.Inner).ToList();
@@ -170,7 +170,7 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
 
         // The values of outer rows and of subqueries count as constants only while a plan is made.
         var all = on.Select(condition => condition.Value).Concat(conditions.Own[table]).Where(condition => !Formulas.HasLatePart(condition));
-        return IndexLookup.Find(tables[table], table, all, run);
+        return IndexLookup.Find(tables[table], table, all, run, hasKeys);
     }
 
     /// <summary>Several equalities between the same two tables mostly name one record of the smaller.</summary>

@@ -29,7 +29,7 @@ internal static class PlanSteps
         var (rows, isOnReplicas) = (1d, plan.OnReplicas is not null && notes?.Of(plan, "group").IsOfHolders != false);
         foreach (var (place, table) in plan.Tables.Index())
         {
-            foreach (var step in table.Table.Rows?.Steps ?? []) yield return step;
+            foreach (var step in StepsOfSource(table)) yield return step;
             var (source, note) = (table.Table.Source, notes?.Of(table));
             var name = table.Table.Rows is null ? $"{source.Database}.{source.Table}" : source.Alias ?? source.Table.Value;
             var how = isOnReplicas ? Sharing.PlacedSteps.OfJoined(plan.OnReplicas!, table) : How(plan, table, place, note);
@@ -53,6 +53,14 @@ internal static class PlanSteps
 
         object?[] Step(string step, string how, double estimate, string? noted = null) =>
             notes is null ? [step, null, how] : [step, null, how, Math.Ceiling(rows = estimate), (double)notes.Of(plan, noted ?? step).Rows, null];
+    }
+
+    private static IEnumerable<object?[]> StepsOfSource(TablePlan table)
+    {
+        if (table.Table.Rows is not { } rows) return [];
+        if (!table.Run.IsTyped || table is { Filter: null, Top: null }) return rows.Steps;
+        var wish = new RowWish(table.Filter?.Source, [], table.TakesAnyOrder) { Top = table.Top };
+        return rows.StepsFor(Array.ConvertAll(rows.Columns, column => table.SlotOf(column.Name)), wish);
     }
 
     private static string How(SelectPlan plan, TablePlan table, int place, StepNote? note)

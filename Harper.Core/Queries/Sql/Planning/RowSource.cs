@@ -19,6 +19,9 @@ internal abstract class RowSource
     /// <summary>What EXPLAIN shows before the step that reads these rows.</summary>
     public virtual IEnumerable<object?[]> Steps => [];
 
+    /// <summary>The same for a reader with a wish, which may change the plan.</summary>
+    public virtual IEnumerable<object?[]> StepsFor(int[] slots, RowWish wish) => Steps;
+
     /// <inheritdoc cref="Nesting.ComingValues.Of"/>
     public virtual IEnumerable<object?> Coming(int column, int most) => [];
 

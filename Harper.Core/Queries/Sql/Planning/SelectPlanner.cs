@@ -112,9 +112,11 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     private SearchQuery? Presorted(TablePlan table, List<OrderTerm> order, long? wanted, OrderedRead? read)
     {
         if (wanted is null || !run.IsTyped || table.Table.Definition.Declaration is null) return null;
-        var query = read?.QueryOf(table, wanted)
-            ?? (order.Count > 1 && table.Query.Condition is null ? TableReads.InSearchOrder(table, order[..1], wanted, run) : null);
-        if (query is not null) _presortedTerms = read?.SortedTerms ?? 1;
+        if ((read?.QueryOf(table, wanted) ?? (order.Count > 1 ? TableReads.InSearchOrder(table, order[..1], wanted, run) : null)) is not { } query) return null;
+        var (source, definition) = table.Table;
+        if (read is null && query.Condition is not null && !CostPlanner.Plan(run.Host.Scope.View(source.Database), definition, query).SortInMemory.IsEmpty)
+            return null;
+        _presortedTerms = read?.SortedTerms ?? 1;
         return query;
     }
 

@@ -65,7 +65,10 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
         if (part <= 0) return part < 0 ? Rows / 3.0 : 0;
 
         // The share of a word in its index says nothing of its share of the records.
-        if (stretch.IsOfWords || stretch.IsPartial) return Math.Min(Rows, (double)part / UsualEntryBytes);
+        if (stretch.IsOfWords) return Math.Min(Rows, (double)part / UsualEntryBytes);
+
+        // Entries with the same value compress best.
+        if (stretch.IsPartial) return Math.Min(Rows, (double)part / (stretch.IsPoint ? LeastEntryBytes : 2 * LeastEntryBytes));
         var whole = Math.Max(part, Store.ApproximateBytes(stretch.Family, stretch.Prefix, StoreKeys.After(stretch.Prefix)));
         return Math.Min((double)Rows * part / whole, (double)part / LeastEntryBytes);
     }
