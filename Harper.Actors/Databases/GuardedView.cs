@@ -34,6 +34,8 @@ internal sealed class GuardedView(IReadView view, EngineGuard guard) : IReadView
 
     public TableStore? StoreOf(TableDefinition table) => view.StoreOf(table);
 
+    public TableStore[] LayersOf(TableDefinition table) => view.LayersOf(table);
+
     public long Count(TableDefinition table, bool exact) => view.Count(table, exact);
 
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => view.ReadHeld(after, maxBytes);

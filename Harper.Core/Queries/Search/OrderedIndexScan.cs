@@ -18,13 +18,41 @@ internal sealed record OrderedIndexScan(IndexSpans Spans)
     /// <summary>A bit for each column whose nulls are wanted at the other end than the one where the index has them.</summary>
     public ulong MovedNulls { get; init; }
 
+    private static ReadOnlySpan<byte> Terminator => [0, 0];
+
     public SearchPlan PlanIn(IReadView view, TableDefinition table, SearchCondition? filter)
     {
-        if (!Spans.ExistIn(table) || view.StoreOf(table) is not { } store)
-            throw new OperationError(412, $"Table '{table.Name}' {WriteCondition.StaleRead}");
-        var path = new AccessPath.Entries(store, Spans.Ranges) { Sequence = RangesInOrder(store) };
+        var layers = Array.ConvertAll(view.LayersOf(table), store => (this with { Spans = Spans.In(store.Table) ?? throw Stale() }).PathIn(store));
+        AccessPath path = layers is [var only] ? only : layers is [] ? throw Stale() : new AccessPath.Layered(layers, this);
         return new SearchPlan(table, path, filter, IsBackward, []) { TurnsTies = ReversesTies };
+
+        OperationError Stale() => new(412, $"Table '{table.Name}' {WriteCondition.StaleRead}");
     }
+
+    /// <summary>Whether the scan meets one entry before another. They may belong to different layers.</summary>
+    public bool Precedes(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other)
+    {
+        one = one[StoreKeys.IndexPrefix..];
+        other = other[StoreKeys.IndexPrefix..];
+        for (var column = 0; column < Spans.Ranges[0].Values; column++)
+        {
+            var length = one.IndexOf(Terminator) + Terminator.Length;
+            if (!other.StartsWith(one[..length]))
+            {
+                var isMoved = ((MovedNulls >> column) & 1) != 0 && (IsNull(one[0]) || IsNull(other[0]));
+                return (one.SequenceCompareTo(other) < 0) ^ IsBackward ^ isMoved;
+            }
+
+            one = one[length..];
+            other = other[length..];
+        }
+
+        return (one.SequenceCompareTo(other) < 0) ^ IsBackward ^ ReversesTies;
+
+        static bool IsNull(byte first) => first is DeclaredIndex.Missing or TypedEntries.NullLast;
+    }
+
+    private AccessPath.Entries PathIn(TableStore store) => new(store, Spans.Ranges) { Sequence = RangesInOrder(store) };
 
     private static List<Stretch> Clip(List<Stretch> ranges, byte[] start, byte[] end) =>
     [

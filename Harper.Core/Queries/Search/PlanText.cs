@@ -33,6 +33,8 @@ public static class PlanText
         AccessPath.Entries { Parts: [{ Values: 0 }], IsWhole: var isWhole } => isWhole ? "whole table" : "range of keys",
         AccessPath.Entries entries => $"index {entries.Parts[0].Name}{(entries.Cover is null ? "" : " alone")}",
         AccessPath.Gathered gathered => string.Join(" and ", gathered.Sources.Select(source => source.Text)),
+        AccessPath.Layered layered => $"index {layered.Scan.Spans.Name}",
+        AccessPath.Listed listed => listed.Text,
         AccessPath.Joined joined => $"related records ({Of(joined.Related)})",
         AccessPath.Union union => string.Join(" or ", union.Branches.Select(branch => Of(branch.Path)).Distinct()),
         _ => path.GetType().Name,

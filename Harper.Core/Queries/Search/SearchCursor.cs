@@ -22,6 +22,8 @@ public static class SearchCursor
         AccessPath.Merged merged => ((IMergingView)view).Open(plan.Table, merged.Scan),
         AccessPath.Entries entries => new EntriesCursor(entries, plan.Descending, plan.TurnsTies),
         AccessPath.Gathered gathered => new GatheredCursor(view, plan, gathered),
+        AccessPath.Layered layered => LayerCursor.Merging(layered),
+        AccessPath.Listed listed => LayerCursor.Fetching(view, plan, listed.Keys),
         AccessPath.Joined joined => new JoinedCursor(joined),
         AccessPath.Union union => new UnionCursor(view, plan, union),
         _ => throw new InvalidOperationException($"No cursor for {plan.Path.GetType().Name}."),

@@ -66,6 +66,13 @@ public abstract record AccessPath
     /// <summary>The records that all of the sources name, in the order of their keys.</summary>
     internal sealed record Gathered(TableStore Store, ImmutableArray<KeySource> Sources) : AccessPath;
 
+    /// <summary>The same scan in each of <see cref="IReadView.LayersOf"/>, merged in its order.</summary>
+    internal sealed record Layered(Entries[] Layers, OrderedIndexScan Scan) : AccessPath;
+
+    /// <summary>The records under some sorted keys.</summary>
+    /// <param name="Text">How the keys were found.</param>
+    internal sealed record Listed(KeyList Keys, string Text) : AccessPath;
+
     /// <summary>Several paths, one after the other. A record that an earlier branch gave is not given again.</summary>
     public sealed record Union(ImmutableArray<(AccessPath Path, SearchCondition Condition)> Branches) : AccessPath;
 }

@@ -51,6 +51,9 @@ public interface IReadView : IDisposable
     /// <summary>The table's entries and counts; null: the view must see every record that a search passes over.</summary>
     internal TableStore? StoreOf(TableDefinition table) => null;
 
+    /// <summary>The stores of the table's write intents, the latest first, and then its own. A row hides those of later layers.</summary>
+    internal TableStore[] LayersOf(TableDefinition table) => StoreOf(table) is { } store ? [store] : [];
+
     /// <summary>How many records a table has: a running estimate, or with <paramref name="exact"/> a count by scanning.</summary>
     long Count(TableDefinition table, bool exact);
 

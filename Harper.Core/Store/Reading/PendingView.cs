@@ -32,6 +32,8 @@ internal sealed class PendingView(IReadView stored, PendingSchema pending) : IRe
     /// <summary>Surveys and columns in memory are shared by all readers, and must not learn from a definition that may be rolled back.</summary>
     public TableStore? StoreOf(TableDefinition table) => table.IsPending ? null : stored.StoreOf(table);
 
+    public TableStore[] LayersOf(TableDefinition table) => table.IsPending ? [] : stored.LayersOf(table);
+
     public long Count(TableDefinition table, bool exact) => stored.Count(
         table.Declaration?.Life is { IsRenamePending: true } life ? table with { Name = new(life.Table) } : table, exact);
 

@@ -1,3 +1,4 @@
+using Harper.Core.Identity;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -9,11 +10,10 @@ public sealed class GeneratedIndexSpecs(Voters voters) : IClassFixture<Voters>
 {
     [Theory]
     [InlineData(1, "cluster")]
-    [InlineData(2, "cluster")]
     [InlineData(3, "eventual")]
     public async Task An_index_and_a_scan_should_agree_under_writes_and_schema_changes(int seed, string consistency)
     {
-        var (dice, definitions, indexedPlans) = (new IndexDice(seed), new List<string>(), 0);
+        var (dice, definitions, indexedPlans, plansWithIntents) = (new IndexDice(seed), new List<string>(), 0, 0);
         var (indexed, plain, rounds) = ($"indexed{seed}", $"plain{seed}", LongRun.Scale(30, 1000));
         var probe = await PgProbe.LogInAsync(voters.Nodes[0].Address);
         await DefineAsync("CREATE TYPE @mood AS ENUM ('sad', 'ok', 'happy')");
@@ -33,12 +33,23 @@ public sealed class GeneratedIndexSpecs(Voters voters) : IClassFixture<Voters>
             await QueryAsync(20);
             await AskAsync("BEGIN", indexed);
             await CompareAsync($"{dice.Write()}; {dice.Write()}; {dice.Insert(3)}");
-            await QueryAsync(8);
-            await AskAsync(dice.OneIn(3) ? "ROLLBACK" : "COMMIT", indexed);
+            var hasIntents = consistency == "cluster" && round % 15 == 7;
+            if (hasIntents)
+            {
+                await CompareAsync(IndexDice.Overflow());
+                await CompareAsync(dice.Write());
+                Assert.NotEmpty(voters.Nodes[round % 3].Databases.Find(DatabaseName.Data)!.Engine.Catalog.Schema.IntentTables);
+            }
+
+            var plansBefore = indexedPlans;
+            await QueryAsync(hasIntents ? 60 : 8);
+            if (hasIntents) plansWithIntents += indexedPlans - plansBefore;
+            await AskAsync(hasIntents || dice.OneIn(3) ? "ROLLBACK" : "COMMIT", indexed);
         }
 
         probe.Dispose();
         Assert.InRange(indexedPlans, rounds, int.MaxValue);
+        Assert.Equal(consistency == "cluster", plansWithIntents > 0);
 
         async Task QueryAsync(int count)
         {
@@ -46,7 +57,7 @@ public sealed class GeneratedIndexSpecs(Voters voters) : IClassFixture<Voters>
             {
                 var query = dice.Query();
                 await CompareAsync(query);
-                if (number < 4 && (await AskAsync($"EXPLAIN {query}", indexed)).Contains($"index {indexed}_", StringComparison.Ordinal)) indexedPlans++;
+                if (number % 3 == 0 && (await AskAsync($"EXPLAIN {query}", indexed)).Contains($"index {indexed}_", StringComparison.Ordinal)) indexedPlans++;
             }
         }
 

@@ -4,7 +4,7 @@ namespace Harper.Tests.Postgres;
 internal sealed class IndexDice(int seed)
 {
     public const string Columns = "id int PRIMARY KEY, a int, b bigint, s text, flag bool, n numeric, price numeric(8, 2), mood @mood, "
-        + "raw bytea, at timestamptz, span interval, code char(3), f float8, doc jsonb, tags text[], nums numeric[]";
+        + "raw bytea, at timestamptz, span interval, code char(3), f float8, doc jsonb, tags text[], nums numeric[], filler text";
 
     private static readonly string[] Integers = ["-2", "0", "1", "2", "3", "256"];
     private static readonly string[] Texts = ["''", "'a'", "'A'", "'ab'", "'aB%'", "'b'", "'é'", "'🐕'", "'ｚ'"];
@@ -46,6 +46,10 @@ internal sealed class IndexDice(int seed)
 
     public string Insert(int rows) => "INSERT INTO @t VALUES "
         + string.Join(", ", Enumerable.Range(0, rows).Select(_ => $"({++_rows}, {string.Join(", ", Stored.Select(ValueOf))})"));
+
+    /// <summary>Few rows that exceed a transaction's buffer, so that its writes become intents.</summary>
+    public static string Overflow() =>
+        "INSERT INTO @t (id, filler) SELECT -i, repeat('x', 500000) FROM generate_series(1, 30) i";
 
     public string Write()
     {

@@ -195,6 +195,8 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <summary>The entries of a spread table are those of this node's records alone, so they serve only for estimates.</summary>
     public TableStore? StoreOf(TableDefinition table) => local.StoreOf(table);
 
+    public TableStore[] LayersOf(TableDefinition table) => local.LayersOf(table);
+
     public long Count(TableDefinition table, bool exact) => Routed(table)?.Count(exact) ?? local.Count(table, exact);
 
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => local.ReadHeld(after, maxBytes);

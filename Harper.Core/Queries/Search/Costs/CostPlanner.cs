@@ -23,7 +23,8 @@ internal static class CostPlanner
     {
         if (query.Scan is { } scan) return scan.PlanIn(view, view.Catalog.Find(table.Name) ?? table, query.Condition);
         var rule = SearchPlanner.Plan(table = view.Catalog.Find(table.Name) ?? table, query);
-        if (IsBest(rule, query) || view.StoreOf(table) is not { } store) return rule;
+        if (IsBest(rule, query)) return rule;
+        if (view.StoreOf(table) is not { } store) return (readsOthers ? null : LayerPlanner.Plan(view.LayersOf(table), query, rule)) ?? rule;
         using var sizes = new StretchSizes(store);
         return ReadRules.Of(table).Plan(view, store, query, rule, sizes, readsOthers, maySurvey);
     }

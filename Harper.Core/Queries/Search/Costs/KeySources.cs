@@ -138,7 +138,7 @@ internal sealed class KeySources
     {
         SearchCondition.Comparison { Path: [var name] } comparison when _store.Table.Find(name) is { } attribute => Of(comparison, attribute),
         SearchCondition.Beginning beginning when _store.Table.Find(beginning.Name) is { } attribute => Of(beginning, attribute),
-        SearchCondition.InIndex ranges when ranges.Spans.ExistIn(_store.Table) => Of(ranges, ranges.Spans),
+        SearchCondition.InIndex ranges when ranges.Spans.In(_store.Table) is { } spans => Of(ranges, spans),
         SearchCondition.Or or => OfAny(or),
         _ => null,
     };

@@ -12,7 +12,7 @@ internal static class SearchEstimates
     public static double Of(IReadView view, TableDefinition table, SearchCondition? condition)
     {
         if (condition is null) return view.Count(table, exact: false);
-        if (view.StoreOf(view.Catalog.Find(table.Name) ?? table) is not { } store) return view.Count(table, exact: false) * 0.1;
+        if (view.LayersOf(view.Catalog.Find(table.Name) ?? table) is not [.., var store]) return view.Count(table, exact: false) * 0.1;
         using var sizes = new StretchSizes(store) { Probe = Probe };
         return ReadRules.Of(store.Table).Estimate(view, store, new KeySources(store, condition, sizes).Matches());
     }

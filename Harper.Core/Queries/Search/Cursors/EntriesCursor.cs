@@ -26,6 +26,8 @@ internal sealed class EntriesCursor(AccessPath.Entries path, bool descending, bo
 
     public long Entries { get; private set; }
 
+    public ReadOnlySpan<byte> Entry => _walk!.Entry;
+
     public bool IsIndexAlone => path.Cover is not null;
 
     private bool IsOfRows => path.Parts[0].Values == 0;

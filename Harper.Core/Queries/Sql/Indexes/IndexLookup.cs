@@ -24,14 +24,14 @@ internal sealed record IndexLookup(TableIndex Index, int Columns)
     public static IndexLookup? Find(BoundTable table, int number, IEnumerable<Expression> conditions, SqlRun run, bool hasKeys = true)
     {
         if ((hasKeys && table.Definition.Indexes.IsEmpty) || TableIndex.AllOf(table, run) is not [_, ..] indexes) return null;
-        if (run.Sizes.Records(table) < IndexOrdering.LeastRows || TableIndex.StoreOf(table, run) is not { } store) return null;
+        if (run.Sizes.Records(table) < IndexOrdering.LeastRows || TableIndex.LayersOf(table, run) is not [_, ..] layers) return null;
 
         // Expressions are matched by the names of their columns, which other tables may share.
         var own = conditions.Where(condition => !JoinConditions.IsVolatile(condition))
             .Select(condition => condition.Replace(part => part is Field field && field.Table != number ? new SlotValue(field.Slot).For(field) : null))
             .ToList();
         var matcher = new ExpressionMatcher(new Formulas(run));
-        indexes = Array.FindAll(indexes, index => index.SpansOf(KeySet.Empty, arePoints: false).ExistIn(store.Table));
+        indexes = Array.FindAll(indexes, index => layers.All(layer => index.SpansOf(KeySet.Empty, arePoints: false).In(layer.Table) is not null));
         if (Best(indexes, own, matcher, hasKeys) is { } best) return best;
         return own.OfType<Call>().Where(call => !hasKeys && call is { Name: "OR", Arguments.Length: <= MaxBranches })
             .Select(any => Array.ConvertAll(any.Arguments, branch => Best(indexes, [.. Conditions.Split(branch), .. own], matcher, hasKeys)))

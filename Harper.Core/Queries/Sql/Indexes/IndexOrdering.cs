@@ -24,13 +24,14 @@ internal sealed class IndexOrdering
 
     private readonly TablePlan _table;
     private readonly TableIndex[] _indexes;
+    private readonly TableStore[] _layers;
     private readonly TableStore _store;
     private readonly List<Expression> _conditions;
     private readonly ExpressionMatcher _matcher;
 
-    private IndexOrdering(TablePlan table, TableIndex[] indexes, TableStore store)
+    private IndexOrdering(TablePlan table, TableIndex[] indexes, TableStore[] layers)
     {
-        (_table, _indexes, _store) = (table, indexes, store);
+        (_table, _indexes, _layers, _store) = (table, indexes, layers, layers[^1]);
         _conditions = [.. Conditions.Split(table.Filter?.Source)];
         _matcher = new ExpressionMatcher(new Formulas(table.Run));
     }
@@ -44,7 +45,7 @@ internal sealed class IndexOrdering
         if (table.Table.Definition.Indexes.IsEmpty || table.Sieves.Length > 0 || IndexConditions.IsByKey(table.Query.Condition)) return null;
         var indexes = Array.FindAll(TableIndex.AllOf(table.Table, table.Run), index => index is { Stored: not null, IsInverted: false });
         if (indexes.Length == 0 || table.Run.Sizes.Records(table.Table) < LeastRows) return null;
-        return TableIndex.StoreOf(table.Table, table.Run) is { } store ? new IndexOrdering(table, indexes, store) : null;
+        return TableIndex.LayersOf(table.Table, table.Run) is [_, ..] layers ? new IndexOrdering(table, indexes, layers) : null;
     }
 
     /// <param name="order">Empty if any rows will do.</param>
@@ -57,16 +58,16 @@ internal sealed class IndexOrdering
             .OrderByDescending(read => read.SortedTerms).ThenByDescending(read => read.Match.BoundColumns).ToList();
         if (reads.Count == 0) return null;
 
-        using var sizes = new StretchSizes(_store) { Probe = 32 };
         var ideal = wanted is null ? null : reads.Find(read => read.SortedTerms == order.Count && !read.Match.HasFilter);
-        if (ideal is not null && order.Count > 0 && IsComplete(ideal.Match, sizes)) return ideal;
+        if (ideal is not null && order.Count > 0 && IsComplete(ideal.Match)) return ideal;
         if (HidesRows) return null;
 
+        using var sizes = new StretchSizes(_store) { Probe = 32 };
         var sources = new KeySources(_store, _table.Query.Condition, sizes).All;
         var fewest = Math.Max(1, sources.Select(sizes.Of).Append(_store.Rows).Min());
         if (order.Count == 0 && fewest < LeastRows) return null;
         var sorting = Math.Min(fewest * (Costs.Fetch + Costs.Sort), _store.Rows * (Costs.Row + Costs.Sort));
-        return reads.Where(read => CostOf(read) < sorting).OrderBy(CostOf).FirstOrDefault(read => IsComplete(read.Match, sizes));
+        return reads.Where(read => CostOf(read) < sorting).OrderBy(CostOf).FirstOrDefault(read => IsComplete(read.Match));
 
         double CostOf(OrderedRead read)
         {
@@ -79,17 +80,20 @@ internal sealed class IndexOrdering
     /// <summary>A scan that has exactly one entry for each row of the result; null if there is none.</summary>
     public OrderedIndexScan? ForCount()
     {
-        using var sizes = new StretchSizes(_store);
         var exact = Matches(index => index.IsTyped || !TableReads.IsExact(_table))
-            .FirstOrDefault(match => match is { IsSelective: true, IsExact: true } && !HidesRows && IsComplete(match, sizes));
+            .FirstOrDefault(match => match is { IsSelective: true, IsExact: true } && !HidesRows && IsComplete(match));
         return exact is null ? null : new OrderedIndexScan(exact.Spans);
     }
 
     private IEnumerable<IndexMatch> Matches(Func<TableIndex, bool> isWanted) =>
         _indexes.Where(isWanted).Select(index => IndexMatch.Of(index, _conditions, _matcher)).OfType<IndexMatch>();
 
-    private bool IsComplete(IndexMatch match, StretchSizes sizes) =>
-        match.Spans is { Ranges.IsEmpty: false } spans && spans.ExistIn(_store.Table) && sizes.IsEmpty(spans.Unkeyed!);
+    /// <summary>Whether every row of the ranges has its place in the order of the index.</summary>
+    private bool IsComplete(IndexMatch match) => !match.Spans.Ranges.IsEmpty && Array.TrueForAll(_layers, layer =>
+    {
+        using var sizes = new StretchSizes(layer);
+        return match.Spans.In(layer.Table) is { Unkeyed: { } unkeyed } && sizes.IsEmpty(unkeyed);
+    });
 
     private int PlaceOf(TableIndex index, OrderTerm term) =>
         Array.FindIndex(index.Columns, column => _matcher.FormOf(column, term.Value) is { IsOrdered: true });

@@ -28,18 +28,18 @@ internal sealed record TableIndex(TableDefinition Table, BoundIndex Bound, Decla
         if (!definition.Allows(TableFeature.IndexAlone)) return [];
         if (!OfTables.TryGetValue(definition, out var all))
         {
-            if (StoreOf(table, run)?.Dialect is not IIndexBinder binder) return [];
+            if (LayersOf(table, run) is not [.., { Dialect: IIndexBinder binder }]) return [];
             OfTables.AddOrUpdate(definition, all = [.. Typed(database, definition, binder), .. OfStoredValues(database, definition, binder)]);
         }
 
         return Array.FindAll(all, index => index.Bound.Source.Columns.All(name => run.Host.Scope.MayRead(database, definition, name)));
     }
 
-    /// <summary>The table in the statement's snapshot; null if its entries cannot be read there.</summary>
-    public static TableStore? StoreOf(BoundTable table, SqlRun run)
+    /// <summary>The table in the statement's snapshot, after its write intents. Empty if its entries cannot be read there.</summary>
+    public static TableStore[] LayersOf(BoundTable table, SqlRun run)
     {
         var view = run.Host.Scope.ViewWithHiddenRows(table.Source.Database);
-        return view.Catalog.Find(table.Definition.Name) is { } current ? view.StoreOf(current) : null;
+        return view.Catalog.Find(table.Definition.Name) is { } current ? view.LayersOf(current) : [];
     }
 
     /// <param name="keys">Without the prefix of the index.</param>

@@ -81,6 +81,12 @@ internal sealed class IntentView(IReadView stored, IReadView intentSource, IRead
     /// <summary>Index entries, counts and cached columns know nothing of intents.</summary>
     public TableStore? StoreOf(TableDefinition table) => IntentsOn(table) is [] ? SourceOf(table).StoreOf(table) : null;
 
+    public TableStore[] LayersOf(TableDefinition table)
+    {
+        var (intents, below) = (Array.ConvertAll(IntentsOn(table), intentSource.StoreOf), SourceOf(table).LayersOf(table));
+        return below is [] || Array.IndexOf(intents, null) >= 0 ? [] : [.. intents.OfType<TableStore>(), .. below];
+    }
+
     public long Count(TableDefinition table, bool exact)
     {
         if (IntentsOn(table) is not [_, ..] tables) return stored.Count(table, exact);
