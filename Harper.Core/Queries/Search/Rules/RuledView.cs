@@ -61,6 +61,8 @@ internal sealed class RuledView(IReadView whole, RuleBinding rules, ViewScope sc
 
     public TableStore? StoreOf(TableDefinition table) => RuleOf(table) is null ? whole.StoreOf(table) : null;
 
+    public TableStore[] LayersOf(TableDefinition table) => RuleOf(table) is null ? whole.LayersOf(table) : [];
+
     public (Vectors.TableVectors Indexes, long Commit)? VectorsOf(TableDefinition table) => RuleOf(table) is null ? whole.VectorsOf(table) : null;
 
     public Row? ReadRow(TableDefinition table, RecordKey key) => RuleOf(table) is null ? whole.ReadRow(table, key) : throw Refusal();
