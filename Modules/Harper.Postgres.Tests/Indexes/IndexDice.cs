@@ -116,7 +116,7 @@ internal sealed class IndexDice(int seed)
             _ => $"SELECT id FROM @t WHERE {where} {page}",
         };
 
-        static bool HasExtremes(string subject) => subject is not ("flag" or "raw" or "doc" or "(s IS NULL)");
+        static bool HasExtremes(string subject) => subject is not ("flag" or "raw" or "doc" or "tags" or "nums" or "(s IS NULL)");
     }
 
     private static string Reversed(string options) => options switch
