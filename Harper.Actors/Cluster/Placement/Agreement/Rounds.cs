@@ -69,7 +69,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
             var database = parts.Databases.Find(decided.Name);
             var catalog = database?.Engine.Catalog;
             var verdict = await DecideOnceAsync(proposal, cancellation).ConfigureAwait(false);
-            if (verdict.Result is not CommitResult.Rejected rejected || !IndexNotReady.Is(rejected.Message) || database is null) return verdict;
+            if (verdict.Result is not CommitResult.Rejected rejected || !IndexNotReady.Is(rejected) || database is null) return verdict;
             var left = CatchUpDeadline - Stopwatch.GetElapsedTime(began);
             if (!await database.WaitUntilAsync(() => !ReferenceEquals(database.Engine.Catalog, catalog), left, cancellation).ConfigureAwait(false))
                 return verdict;

@@ -100,9 +100,10 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         await _time.OfMajorityAsync().WaitAsync(cancellation).ConfigureAwait(false);
         foreach (var (name, decided) in _decided)
         {
-            if (decided.Last?.Last is not { Version: > 0 } last) continue;
+            // A database that a single node has dropped keeps its last decision, and must not prevent transfers for good.
+            if (decided.Last?.Last is not { Version: > 0 } last || parts.Databases.Find(name) is not { } database) continue;
             decided.Apply();
-            var isReady = parts.Databases.Find(name) is { Engine.Positions.IsFirstCopyRunning: false } database
+            var isReady = !database.Engine.Positions.IsFirstCopyRunning
                 && await database.WaitForVersionAsync(last, TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
             if (!isReady) throw new VoterLinkException($"it is still catching up with database '{name}'");
         }

@@ -60,7 +60,8 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
             throw PgError.Of("25006", "cannot execute SELECT FOR UPDATE in a read-only transaction");
         IsOptimistic = isAlone;
         var beginsMoment = !_transaction.HasQueried && _transaction.Settings.ReadsOneMoment;
-        if ((beginsMoment && !_locks.Leases.CoverAll(new DatabaseName(_transaction.Settings.Database))) || statement is PgStatement.Read { UsesSequences: true })
+        if ((beginsMoment && !_locks.Leases.CoverAll(new DatabaseName(_transaction.Settings.Database)))
+            || statement is PgStatement.Read { UsesSequences: true })
             await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
         if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(isBlind).ConfigureAwait(false);
         if (statement is not PgStatement.Show) _transaction.NoteQuery();
