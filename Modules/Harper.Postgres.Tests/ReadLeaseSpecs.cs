@@ -1,4 +1,8 @@
+using Harper.Actors.Agreement;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Tests.Histories;
 using Harper.Tests.Support;
 using Xunit;
@@ -151,6 +155,17 @@ public sealed class ReadLeaseSpecs(Regions regions) : IClassFixture<Regions>
         var (status, body) = await leader.RunAsync(new { operation = "create_table", table = _table, primary_key = "id", read_leases = true });
         Assert.Equal(400, status);
         Assert.Contains("need a strongly consistent table", body.GetRawText());
+    }
+
+    [Fact]
+    public async Task A_declaration_with_read_leases_should_be_refused_beside_an_earlier_release()
+    {
+        var (leader, _, _) = await regions.RolesAsync();
+        var catalog = leader.Databases.Find(DatabaseName.Data)!.Engine.Catalog;
+        var change = Declaring.Changing(catalog, schema => schema.With(Declaring.Table(_table) with { ReadLeases = true }));
+        var proposal = Proposal.Of(catalog, new CommitRequest.Local([.. change.Writes], null));
+        proposal.RefuseReadLeases(TablesOf(leader).Parts);
+        Assert.Throws<OperationError>(() => proposal.RefuseReadLeases(TablesOf(leader).Parts with { MayAskForReadLeases = () => false }));
     }
 
     [Fact]

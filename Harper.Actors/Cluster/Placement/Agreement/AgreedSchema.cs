@@ -31,6 +31,16 @@ internal static class AgreedSchema
             throw OperationError.Bad(Exclusions.WordsOf(TableFeature.OlderMember, proposal.Database.Value, older.Value));
     }
 
+    /// <summary>A leader of an earlier release would store the declaration without the option.</summary>
+    /// <exception cref="OperationError">400.</exception>
+    public static void RefuseReadLeases(this Proposal proposal, AgreementParts parts)
+    {
+        if (proposal is not { ChangesSchema: true, Request.Name: not { IsInDoubt: true } } || parts.MayAskForReadLeases()) return;
+        var declarations = SchemaRow.Leading(proposal.Request.Writes).Select(row => row.Declaration);
+        if (declarations.Any(one => one is TableDeclaration { ReadLeases: true } or DatabaseDeclaration { ReadLeases: true }))
+            throw OperationError.Bad("Read leases need version 0.4.0 on every node: upgrade the other nodes, or turn read_leases off");
+    }
+
     /// <summary>Carries out those of the drops that this node has not yet. Returns why the writer has refused; null: it has not.</summary>
     public static async ValueTask<string?> EndTablesAsync(this IDatabaseHandle database, ImmutableArray<TableDrop> drops)
     {

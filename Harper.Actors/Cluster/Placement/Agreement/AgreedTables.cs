@@ -36,6 +36,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     public ClusterLocks Locks { get; } = new(actors.Consensus, actors.Databases, actors.View, () => actors.Machine);
 
+    public AgreementParts Parts => actors.Parts;
+
     public ReadLeases Leases => actors.Leases!;
 
     /// <inheritdoc cref="TablesMachine.LockWaiters"/>
@@ -171,6 +173,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     {
         var proposal = Proposal.Of(catalog, split.ByCluster);
         proposal.RefuseBeside(OlderMembers);
+        proposal.RefuseReadLeases(Parts);
         if (proposal.ChangesSchema) proposal = proposal with { Request = proposal.Request with { After = database.Engine.Readable.Head } };
         RefuseUnshared(catalog, proposal);
         if (database.RefusesWrites is { } full) return new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{database.Name}' takes no writes: {full}");

@@ -35,6 +35,7 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         if (proposal.ChangesSchema && link.Rows is not null)
             throw OperationError.Bad($"Nothing was changed, because {asker} has only some rows of '{proposal.Database}': change the schema on a hub");
         proposal.RefuseBeside(tables.OlderMembers);
+        proposal.RefuseReadLeases(tables.Parts);
         if (proposal.ChangesSchema) database ??= (await databases.CreateAsync(proposal.Database).ConfigureAwait(false)).Database;
 
         // A leader that lacks a table resigns, and an attached node with a schema of its own must not cause that.
