@@ -61,6 +61,8 @@ internal sealed class RegionRun : IDisposable
         ("HTTP: a write with read leases", 1, (client, id) => client.Update("country", id, "\"name\":\"other\"")),
     ];
 
+    public IReadOnlyList<BenchNode> Nodes => _nodes.ConvertAll(each => each.Node);
+
     public BenchNode Leader => _nodes[0].Node;
 
     public BenchNode Follower => _nodes[1].Node;

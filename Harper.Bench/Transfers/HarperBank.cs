@@ -21,7 +21,7 @@ internal sealed class HarperBank : IBank
         }
 
         var trio = new HarperTrio(system, folder, Port);
-        (_nodes, Connections, ProcessIds) = (trio, [.. trio.Addresses.Select(ConnectionTo)], trio.ProcessIds);
+        (_nodes, Connections, ProcessIds) = (trio, [.. trio.Addresses.Select(address => ConnectionTo(address))], trio.ProcessIds);
     }
 
     public IReadOnlyList<string> Connections { get; }
@@ -30,6 +30,6 @@ internal sealed class HarperBank : IBank
 
     public void Dispose() => _nodes.Dispose();
 
-    private static string ConnectionTo(string address) =>
-        $"host={address} port={Port} dbname=data user={BenchNode.User} password={BenchNode.Password} sslmode=disable";
+    public static string ConnectionTo(string address, int port = Port) =>
+        $"host={address} port={port} dbname=data user={BenchNode.User} password={BenchNode.Password} sslmode=disable";
 }

@@ -29,7 +29,7 @@ internal sealed record PgbenchWorkload(bool IsSelectOnly, string Protocol)
 /// <param name="programs">The folder of PostgreSQL's programs.</param>
 internal sealed partial class Pgbench(string programs)
 {
-    private const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
+    public const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
         + "SELECT sum(tbalance) FROM pgbench_tellers UNION ALL SELECT sum(bbalance) FROM pgbench_branches UNION ALL "
         + "SELECT sum(delta) FROM pgbench_history) sums";
 
