@@ -4,7 +4,7 @@ using Harper.Core.Schema;
 
 namespace Harper.Core.Constraints;
 
-/// <summary>The refusal of a write whose constraint needs an index that is still being built. A leader sends only the message, so that identifies it.</summary>
+/// <summary>The refusal of a write whose constraint needs an index that is still being built.</summary>
 internal static class IndexNotReady
 {
     /// <summary>PostgreSQL's object_in_use. A rejection carries it from the leader to the node of the session.</summary>
@@ -15,8 +15,6 @@ internal static class IndexNotReady
         {
             Sql = (State, null),
         };
-
-    public static bool Is(string message) => message.StartsWith("Nothing was written, because a constraint needs an index", StringComparison.Ordinal);
 
     public static bool Is(OperationError error) => error is { Status: 503, Sql.State: State };
 
