@@ -52,7 +52,7 @@ internal static class DataPages
           attributes list declared attributes with name, type or unchecked_type, indexed, unique, default and nullable; without them it takes and indexes any
           dynamic boolean true: the table also takes and indexes any beside its declared attributes
           consistency text cluster: a majority of the nodes decides each write
-          read_leases boolean true: every node reads the strongly consistent table locally and never stale, and writes take longer
+          read_leases boolean true: every node serves linearizable reads of the strongly consistent table locally, and writes take longer
           expiration number seconds after which a record expires
           audit boolean has no effect: every table is logged
           replicate boolean false: the table stays on this node
@@ -84,7 +84,7 @@ internal static class DataPages
           to! text its new name
           + replicated
           > {"table": "dog", "attribute": "age", "to": "years"}
-        set_read_leases: Lets every node read a strongly consistent table locally and never stale. Writes then take longer.
+        set_read_leases: Lets every node serve linearizable reads of a strongly consistent table locally. Writes then take longer.
           database text the database; without it, data
           table text one table; without it, all tables of the database that have no setting of their own
           enabled! boolean true or false; null removes the setting
