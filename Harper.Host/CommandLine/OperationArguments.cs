@@ -29,6 +29,8 @@ internal sealed class OperationArguments
     private readonly string _operation;
     private readonly OperationPage? _page;
     private readonly Func<Stream> _input;
+    private readonly Dictionary<string, string> _given = [];
+    private readonly SortedSet<string> _overridden = [];
     private bool _hasReadInput;
 
     /// <param name="input">Opens standard input.</param>
@@ -61,8 +63,11 @@ internal sealed class OperationArguments
     /// <summary>The folder that <c>harper deploy</c> was given.</summary>
     public string? Folder { get; private set; }
 
+    public IEnumerable<string> Warnings => Misspelt.Concat(
+        _overridden.Select(name => $"warning: '{Terminal.Printable(name)}' is given with different values, and only the last is used"));
+
     /// <summary>Fields that the operation does not have, and that look like one that it has. A node passes over them.</summary>
-    public IEnumerable<string> Warnings =>
+    private IEnumerable<string> Misspelt =>
         from name in Body.Keys
         where name.Length > 3 && name != "operation" && _page is not null && FieldOf(name) is null
         let near = NearestName.Find(name, _page!.Fields.Select(known => known.Name).Where(known => !Body.ContainsKey(known)))
@@ -178,6 +183,7 @@ internal sealed class OperationArguments
 
     private void Set(string name, string text)
     {
+        if (!_given.TryAdd(name, text) && _given[name] != text) _overridden.Add(name);
         var kind = FieldOf(name)?.Kind;
         if (name is "ids" or "hash_values" && text is not ['[' or '"', ..] && text.Split(',').FirstOrDefault(IsOddNumber) is { } key)
             throw new CommandFailure($"the key {key} may be a text or a number: write '[\"{key}\"]' or '[{key}]'");

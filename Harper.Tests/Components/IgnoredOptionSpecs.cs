@@ -18,6 +18,7 @@ public sealed class IgnoredOptionSpecs(OneNode fixture) : IClassFixture<OneNode>
         (string Operation, string Fields, string Named)[] cases =
         [
             ("delete", "'ids':[1],'dry_run':true", "dry_run"), ("delete", "'ids':[1],'databse':'test'", "databse"), ("drop_table", "'db':'test'", "db"),
+            ("delete", "'ids':[1],'dryrun':true", "dryrun"), ("delete", "'ids':[1],'Dry-Run':true", "Dry-Run"),
             ("delete_records_before", "'date':'2100-01-01','conditions':[{}]", "conditions"), ("sql", "'sql':'DELETE FROM dog','explain':true", "explain"),
             ("transaction", "'operations':[{'operation':'delete','table':'dog','ids':[1],'where':'n = 2'}]", "where"),
             ("upsert", "'records':[{'id':2,'n':1}],'expires_at':5", "expires_at"), ("csv_data_load", "'data':'id,n\\n2,1','expiresAt':5", "expiresAt"),
@@ -56,6 +57,13 @@ public sealed class IgnoredOptionSpecs(OneNode fixture) : IClassFixture<OneNode>
     {
         var answer = await _node.DoAsync(Application.Saying("a", "text").With("config.yaml", config).Deployment("site"));
         Assert.Contains(warning, (string?)Assert.Single(answer["warnings"]!.AsArray()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_argument_that_a_later_one_overrides_should_be_named()
+    {
+        var arguments = new OperationArguments("insert", ["table=cat", "--table", "dog", "database=a", "database=a"], () => Stream.Null);
+        Assert.Contains("'table'", Assert.Single(arguments.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -47,6 +47,14 @@ public sealed class TopicRuleSpecs
             foreach (var filter in found.Where(_ => topic.StartsWith("a/", StringComparison.Ordinal)))
                 Assert.StartsWith(filter.KeyPrefixBelow("a")!, topic[2..], StringComparison.Ordinal);
         }, iter: 1000, threads: 1);
+
+    [Fact]
+    public void Authentication_data_without_a_method_should_be_refused()
+    {
+        byte[] connect = [0, 4, .. "MQTT"u8, 5, 2, 0, 0, 4, 0x16, 0, 1, 7, 0, 0];
+        var fault = Assert.Throws<MqttFault>(() => PacketRules.Check(0x10, connect, isFive: true));
+        Assert.Contains("authentication method", fault.Message, StringComparison.Ordinal);
+    }
     }
 
     [Fact]

@@ -69,6 +69,7 @@ public sealed record LoadOptions
         if (Dates != DateOrder.Unknown) yield return "dates";
         if (QuotedIsText == false) yield return "quotes";
         if (Nulls is { Count: > 0 }) yield return "nulls";
+        if (HasHeader == false) yield return "header";
         if (SkipEmpty) yield return "skip_empty";
         if (IsGuarded == true) yield return "formula_guard";
     }

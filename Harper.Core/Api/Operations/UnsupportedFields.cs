@@ -23,12 +23,12 @@ internal static class UnsupportedFields
 
     private static readonly Rule[] Rules =
     [
-        new([.. Changes.Except(["undo_table"])], ["dry_run", "dryRun", "preview", "explain"], "the operation would really run, so leave it out"),
-        new(["undo_table"], ["dry_run", "dryRun"], "use 'preview'"),
+        new([.. Changes.Except(["undo_table"])], ["dry_run", "preview", "explain"], "the operation would really run, so leave it out"),
+        new(["undo_table"], ["dry_run"], "use 'preview'"),
         new(["update", "upsert", "delete", "delete_records_before", "drop_table"], ["conditions", "condition", "where", "filter"],
             "use UPDATE or DELETE of 'sql' with a WHERE clause"),
         new(["delete_records_before", "drop_table"], ["ids", "limit"], "use 'delete' for single records"),
-        new(["update", "upsert", "delete"], ["if_version", "ifVersion", "if_match"], "use a 'check' step in a 'transaction'"),
+        new(["update", "upsert", "delete"], ["if_version", "if_match"], "use a 'check' step in a 'transaction'"),
         new(["search_by_id", "search_by_value"], ["conditions", "where", "filter"], "use 'search_by_conditions'"),
         new(Writes, ["ttl", "expiration", "expires_in"], "use 'expiresAt'"),
         new(Loads, ["expiresAt", "ttl", "expiration"], "give the table an expiration, or load the times into an @expiresAt attribute"),
@@ -60,7 +60,7 @@ internal static class UnsupportedFields
     private static string? RemedyFor(string operation, string name, OperationFields fields, FrozenSet<string> known)
     {
         if ((operation, name) is ("search_by_value", "comparator") && fields.Text(name) != "equals") return "use 'search_by_conditions'";
-        if (Array.Find(Rules, rule => rule.Fields.Contains(name) && rule.Operations.Contains(operation)) is { } found)
+        if (Array.Find(Rules, rule => rule.Operations.Contains(operation) && rule.Names(name)) is { } found)
             return AsksForNothing(fields.All[name].Span) ? null : found.Remedy;
         var meant = Array.Find(Decisive, field => known.Contains(field) && !fields.Has(field) && IsMisspelling(name, field));
         return meant is null || (meant == "database" && fields.Text(name) == "data") ? null : $"did you mean '{meant}'?";
@@ -72,5 +72,11 @@ internal static class UnsupportedFields
     private static bool AsksForNothing(ReadOnlySpan<byte> json) =>
         json.SequenceEqual("false"u8) || json.SequenceEqual("0"u8) || json is [(byte)'[' or (byte)'{' or (byte)'"', _];
 
-    private sealed record Rule(string[] Operations, string[] Fields, string Remedy);
+    private sealed record Rule(string[] Operations, string[] Fields, string Remedy)
+    {
+        /// <summary>dry_run, dryRun, dry-run and dryrun are one name.</summary>
+        public bool Names(string field) => Fields.Select(Letters).Contains(Letters(field), StringComparer.OrdinalIgnoreCase);
+
+        private static string Letters(string field) => string.Concat(field.Split('_', '-'));
+    }
 }

@@ -11,6 +11,7 @@ internal static class PacketRules
     public const int Connect = 1, Publish = 3, Subscribe = 8, Unsubscribe = 10, PingRequest = 12, Disconnect = 14;
 
     private const int Release = 6, SessionExpiry = 0x11, SubscriptionId = 0x0B, ReceiveMaximum = 0x21, Alias = 0x23, UserProperty = 0x26, PacketSize = 0x27;
+    private const int AuthenticationMethod = 0x15, AuthenticationData = 0x16;
 
     /// <summary>Reads the fixed header. False: it is not whole yet.</summary>
     public static bool TryMeasure(ReadOnlySpan<byte> start, out int headerBytes, out int bodyBytes)
@@ -70,7 +71,9 @@ internal static class PacketRules
         var flags = Take(ref body, 4)[1];
         var hasWill = (flags & 4) != 0;
         if ((flags & 1) != 0 || (flags & 0x18) == 0x18 || (!hasWill && (flags & 0x38) != 0)) throw MqttFault.Malformed("The flags of CONNECT do not fit");
-        if (isFive) Properties(ref body);
+        var properties = isFive ? Properties(ref body) : 0;
+        if (Has(properties, AuthenticationData) && !Has(properties, AuthenticationMethod))
+            throw MqttFault.Protocol("Authentication data needs an authentication method");
         Text(ref body);
         if (hasWill)
         {
@@ -112,9 +115,9 @@ internal static class PacketRules
                 ReceiveMaximum or 0x22 or Alias => !Take(ref rest, 2).ContainsAnyExcept((byte)0),
                 0x02 or SessionExpiry or 0x18 or PacketSize => !Take(ref rest, 4).ContainsAnyExcept((byte)0),
                 SubscriptionId => Varying(ref rest) == 0,
-                0x03 or 0x15 or 0x1C or 0x1F => Text(ref rest).IsEmpty,
+                0x03 or AuthenticationMethod or 0x1C or 0x1F => Text(ref rest).IsEmpty,
                 0x08 => Text(ref rest).ContainsAny("+#"u8) ? throw MqttFault.Protocol("A response topic has no wildcards") : false,
-                0x09 or 0x16 => Binary(ref rest).IsEmpty,
+                0x09 or AuthenticationData => Binary(ref rest).IsEmpty,
                 UserProperty => Text(ref rest).Length + Text(ref rest).Length == 0,
                 _ => throw MqttFault.Malformed($"A client cannot send property {id}"),
             };
