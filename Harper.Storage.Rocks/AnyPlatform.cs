@@ -13,6 +13,11 @@ internal sealed class AnyPlatform : IStorePlatform
 
     public void MoveFolder(string folder, string to) => Directory.Move(folder, to);
 
+    public void SyncFolder(string folder)
+    {
+        // .NET has no portable way to open a folder.
+    }
+
     public void DeleteFolder(string folder)
     {
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);

@@ -13,18 +13,30 @@ internal static class StoreReplacement
     public static bool IsPending(string store) => Directory.Exists(Committed(store)) || Directory.Exists(Moving(store));
 
     /// <summary>After this rename, the new files are the store.</summary>
-    public static void Commit(string store, string newFiles, IStorePlatform platform) => platform.MoveFolder(newFiles, Committed(store));
+    public static void Commit(string store, string newFiles, IStorePlatform platform)
+    {
+        platform.SyncFolder(newFiles);
+        platform.SyncFolder(store);
+        platform.MoveFolder(newFiles, Committed(store));
+    }
 
+    /// <summary>Each step is durable before the next begins. A step that was repeated later would delete or overwrite newer files.</summary>
     public static void Finish(string store, IStorePlatform platform)
     {
+        var root = RocksFolders.RootOf(store);
         if (Directory.Exists(Committed(store)))
         {
+            platform.SyncFolder(root);
             foreach (var file in OldFiles.SelectMany(pattern => Directory.GetFiles(store, pattern))) File.Delete(file);
+            platform.SyncFolder(store);
             platform.MoveFolder(Committed(store), Moving(store));
         }
 
         if (!Directory.Exists(Moving(store))) return;
+        platform.SyncFolder(root);
         foreach (var file in Directory.GetFiles(Moving(store))) File.Move(file, Path.Combine(store, Path.GetFileName(file)), overwrite: true);
+        platform.SyncFolder(store);
+        platform.SyncFolder(Moving(store));
         platform.DeleteFolder(Moving(store));
     }
 

@@ -11,6 +11,9 @@ internal interface IStorePlatform
 
     void MoveFolder(string folder, string to);
 
+    /// <summary>Makes the creations, renames and deletions in a folder survive a power loss.</summary>
+    void SyncFolder(string folder);
+
     /// <summary>Deletes a folder with all that it holds, but not what a link leads to. A missing folder is no error.</summary>
     void DeleteFolder(string folder);
 }

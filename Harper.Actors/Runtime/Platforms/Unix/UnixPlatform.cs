@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Win32.SafeHandles;
 
 #pragma warning disable CA1416 // Platform.Current chooses the class of the system.
 
@@ -72,6 +73,15 @@ internal abstract class UnixPlatform : IPlatform
     public void DeleteFile(string file) => File.Delete(file);
 
     public void MoveFolder(string folder, string to) => Directory.Move(folder, to);
+
+    public void SyncFolder(string folder)
+    {
+        const int readOnly = 0;
+        var descriptor = Libc.Open(folder, readOnly);
+        if (descriptor < 0) throw new IOException($"{folder} cannot be synced: {Marshal.GetLastPInvokeErrorMessage()}");
+        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        RandomAccess.FlushToDisk(handle);
+    }
 
     public void DeleteFolder(string folder) => PlainFiles.DeleteFolder(folder);
 

@@ -64,6 +64,11 @@ internal sealed class WindowsPlatform : IPlatform
 
     public void MoveFolder(string folder, string to) => _inUse.Retry(to, () => Directory.Move(folder, to));
 
+    public void SyncFolder(string folder)
+    {
+        // NTFS journals these changes in order, and the next sync of a file flushes the journal.
+    }
+
     public void DeleteFolder(string folder) => _inUse.Retry(folder, () => PlainFiles.DeleteFolder(folder));
 
     public void DiscardFolder(string folder) => _inUse.Discard(folder, PlainFiles.DeleteFolder);
