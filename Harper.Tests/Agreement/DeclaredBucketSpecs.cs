@@ -30,6 +30,30 @@ public sealed class DeclaredBucketSpecs : BucketNodes
     }
 
     [Fact]
+    public async Task Restore_and_undo_should_tell_apart_tables_that_were_renamed_in_place()
+    {
+        var node = await Node([("STORAGE_BUCKET_URL", Bucket.Url), ("POSTGRES_PORT", "5432"), .. Bucket.Secrets]).StartAndWaitAsync();
+        using var probe = await PgProbe.LogInAsync(node.Address);
+        await RunAsync("CREATE TABLE dog (id int PRIMARY KEY, n int); CREATE TABLE cat (id int PRIMARY KEY, n int)");
+        await UntilFollowingAsync(node);
+        await RunAsync("INSERT INTO dog SELECT i, 1 FROM generate_series(1, 1100) i; INSERT INTO cat SELECT i, 2 FROM generate_series(1, 1100) i");
+        var until = await MomentAsync();
+        await RunAsync("ALTER TABLE dog RENAME TO pet; ALTER TABLE cat RENAME TO dog");
+        await RunAsync("DELETE FROM pet WHERE id = 1");
+        var (_, refusal) = await node.RunAsync(new { operation = "create_table", table = "cat", primary_key = "id" });
+        Assert.Contains("only SQL can reuse its name", $"{refusal}", StringComparison.Ordinal);
+
+        await JobAsync(node, new { operation = "undo_table", table = "dog", until }, "COMPLETE");
+        Assert.Equal("2200", await probe.RowsAsync("SELECT sum(n) FROM dog"));
+        await StopAsync(node);
+
+        Assert.Equal("1100 | 2200", await RestoredAsync(until, "SELECT sum(n) FROM data.dog", "SELECT sum(n) FROM data.cat"));
+        Assert.Equal("1099 | 2200", await RestoredAsync(null, "SELECT sum(n) FROM data.pet", "SELECT sum(n) FROM data.dog"));
+
+        async Task RunAsync(string sql) => Assert.DoesNotContain("error", await probe.AskAsync(sql), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_undo_should_keep_the_constraints_and_write_only_what_its_table_had()
     {
         var node = await Node([("STORAGE_BUCKET_URL", Bucket.Url), ("POSTGRES_PORT", "5432"), .. Bucket.Secrets]).StartAndWaitAsync();

@@ -63,6 +63,21 @@ public sealed class TableRenameSpecs : IDisposable
         Assert.IsType<CommitResult.Rejected>(_node.Commit(merge));
     }
 
+    [Fact]
+    public void Only_SQL_should_reuse_the_former_name_while_the_renamed_table_exists()
+    {
+        Change(schema => Declaring.Renamed(schema, "a", "c"));
+        _node.Reopen();
+        var spec = new TableSpec(A, "id", []);
+        var create = new CommitRequest.Schema([new SchemaEdit.CreateTable(spec)]);
+
+        Assert.Contains("was renamed to 'c'", Assert.IsType<CommitResult.Rejected>(_node.Commit(create)).Message, StringComparison.Ordinal);
+        Assert.IsType<CommitResult.Rejected>(_node.Commit(new CommitRequest.Schema([new SchemaEdit.EnsureTable(spec, Declared: true)])));
+        Change(schema => schema.With(Declaring.Table("a")));
+        Change(schema => schema.DropTable("a").DropTable("c"));
+        Assert.IsType<CommitResult.SchemaChanged>(_node.Commit(create));
+    }
+
     public void Dispose() => _node.Dispose();
 
     private void Change(Func<DatabaseSchema, DatabaseSchema> change) => Decide(Declaring.Changing(_node.Engine.Catalog, change).Writes);

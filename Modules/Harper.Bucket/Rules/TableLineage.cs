@@ -18,6 +18,9 @@ internal sealed record TableLineage(bool IsMadeAnew, double SharedUntil)
         // The time of creation also moves when a node joins that has made the same table by itself.
         if (own?.Incarnation == now.Incarnation) return false;
 
+        // Tables that one transaction has created share their time of creation, and one may have taken the name of another.
+        if (then.Declaration?.Life.Identity != now.Declaration?.Life.Identity) return true;
+
         // Originals and version 0.1.0 give no time of creation.
         return now.Born != then.Born || (now.Born == 0 && own is not null);
     }
