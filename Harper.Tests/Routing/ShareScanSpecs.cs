@@ -14,6 +14,7 @@ using Harper.Core.Routing;
 using Harper.Core.Search;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Transactions;
@@ -223,11 +224,12 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
     }
 
     [Theory]
-    [InlineData(CellFormulas.CasedLike, "Rex%", Size / 5)]
-    [InlineData(CellFormulas.CasedLike, "rex%", 0)]
-    [InlineData(CellFormulas.CaselessLike, "%EX %", Size / 5)]
-    [InlineData(CellFormulas.CasedUnlike, "Rex%", Size - (Size / 5))]
-    public async Task Holders_should_test_a_pattern_of_PostgreSQL_and_leave_other_values_than_texts_to_the_asker(string like, string pattern, int rows)
+    [InlineData("~~", "Like", "Rex%", Size / 5)]
+    [InlineData("~~", "Like", "rex%", 0)]
+    [InlineData("~~*", "ILike", "%EX %", Size / 5)]
+    [InlineData("!~~", "NotLike", "Rex%", Size - (Size / 5))]
+    public async Task Holders_should_test_a_pattern_of_PostgreSQL_and_leave_other_values_than_texts_to_the_asker(
+        string sign, string intrinsic, string pattern, int rows)
     {
         var (reader, pages) = (await ReaderAsync("dog"), default(SharePage?[]));
         Assert.True(reader.Holders > 1);
@@ -238,7 +240,10 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
         Assert.Equal(rows, pages!.Sum(page => page!.Pieces.Sum(piece => piece.Rows.Length)));
         Assert.Null(await PagesAsync(reader, "tags", Like("tags")));
 
-        Call Like(string name) => new(0, like, [new Field(0, 0, 0, name, null), new Literal(0, pattern)]);
+        Call Like(string name) => new(0, $"({sign} text text bool)", [new Field(0, 0, 0, name, null), new Literal(0, pattern)])
+        {
+            Function = new(sign, 2, 2, (_, _) => null) { Intrinsic = Enum.Parse<Intrinsic>(intrinsic) },
+        };
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Harper.Core.Commit;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -79,6 +80,8 @@ public sealed class TypeCatalogSpecs
     private sealed class Replica(string? changedSetting = null) : ITypedDialect
     {
         public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) => NoExpressions.Instance;
+
+        public IIndexKeyWriter? OpenIndex(DatabaseName database, TypedIndex index) => null;
 
         public ISqlSession? ImportSession(Dictionary<string, string> settings, ISqlHost host)
         {
