@@ -136,6 +136,49 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
     }
 
     [Fact]
+    public async Task A_frame_offset_should_tell_a_month_from_thirty_days()
+    {
+        using var probe = await CreateAsync("frames", "CREATE TABLE t (at timestamp); INSERT INTO t VALUES ('2020-01-01'), ('2020-02-01')");
+        await probe.AskAsync("PREPARE q(interval) AS SELECT count(*) OVER (ORDER BY at RANGE $1 PRECEDING) FROM t ORDER BY at DESC LIMIT 1");
+        for (var turn = 0; turn < 2; turn++)
+        {
+            Assert.Equal("2", await probe.RowsAsync("EXECUTE q('1 month')"));
+            Assert.Equal("1", await probe.RowsAsync("EXECUTE q('30 days')"));
+        }
+    }
+
+    [Fact]
+    public async Task Each_transaction_should_keep_an_ID_of_its_own()
+    {
+        using var one = await CreateAsync("txids", "CREATE TABLE t (id int8 PRIMARY KEY CHECK (id > 0))");
+        using var other = await LogInToAsync(kennel.Node.Address, "txids");
+        foreach (var probe in new[] { one, other, one, other })
+        {
+            await probe.AskAsync("BEGIN");
+            var id = await probe.RowsAsync("SELECT txid_current()");
+            Assert.Equal(id, await probe.RowsAsync("INSERT INTO t VALUES (txid_current()) RETURNING id"));
+            await probe.AskAsync("COMMIT");
+        }
+
+        Assert.Equal("4|t", await one.RowsAsync("SELECT count(*), max(id) < txid_current() FROM t"));
+    }
+
+    [Fact]
+    public async Task A_cascade_should_tell_keys_apart_by_trailing_spaces()
+    {
+        using var probe = await CreateAsync("padded", """
+            CREATE TABLE p (id varchar(4) PRIMARY KEY); CREATE TABLE c (id char(4) PRIMARY KEY REFERENCES p ON DELETE CASCADE ON UPDATE CASCADE);
+            CREATE TABLE g (id text REFERENCES c ON DELETE CASCADE);
+            INSERT INTO p VALUES ('a'), ('a '); INSERT INTO c VALUES ('a'); INSERT INTO g VALUES ('a')
+            """);
+        Assert.Contains("DELETE 1", await probe.AskAsync("DELETE FROM p WHERE id = 'a '"));
+        Assert.Contains("23503", await probe.AskAsync("UPDATE p SET id = 'a '"));
+        Assert.Equal("1", await probe.RowsAsync("SELECT count(*) FROM g"));
+        await probe.AskAsync("DELETE FROM p");
+        Assert.Equal("0", await probe.RowsAsync("SELECT count(*) FROM g"));
+    }
+
+    [Fact]
     public async Task A_compiled_default_should_follow_its_transaction_and_session()
     {
         using var probe = await CreateAsync("defaults", """

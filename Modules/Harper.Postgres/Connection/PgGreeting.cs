@@ -71,6 +71,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller))
         {
             ProcessId = process,
+            TransactionId = new TransactionIds(_parts).Of,
             FindZone = NamedZones.Find,
             UuidTime = UuidClock.Next,
             RandomBytes = System.Security.Cryptography.RandomNumberGenerator.GetBytes,

@@ -91,6 +91,9 @@ internal sealed record PgSettings(string User, string Database)
 
     public int ProcessId { get; init; }
 
+    /// <summary>Returns the ID of the session's current transaction, given its start time.</summary>
+    public Func<DateTimeOffset, long> TransactionId { get; init; } = _ => throw PgError.NotServed("txid_current in this place");
+
     /// <summary>Reads the rules of a zone by its name; null: there is none.</summary>
     public Func<string, Func<long, long>?> FindZone { get; init; } = _ => null;
 

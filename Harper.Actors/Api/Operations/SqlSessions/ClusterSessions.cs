@@ -36,6 +36,8 @@ internal sealed class ClusterSessions(OtherNodes others, MembershipView view, Da
 
     public string Self => others.Self.Value;
 
+    public int NodeIndex => Members.IndexOf(others.Self);
+
     private IEnumerable<NodeName> Peers => others.All.Where(peer => !others.IsOriginal(peer));
 
     private List<NodeName> Members => [.. others.All.Append(others.Self).Order()];

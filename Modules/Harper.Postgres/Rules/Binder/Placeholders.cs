@@ -57,8 +57,10 @@ internal sealed class Placeholders(object?[] firstValues)
         for (var index = 0; index < _parameters.Length; index++) _parameters[index].Value = values[index];
         foreach (var call in _calls)
             if (!call.TryEvaluate(run)) return false;
+
+        // Equal values can still give different results, as '1 month' and '30 days' do.
         foreach (var (slot, value) in _assumedValues)
-            if (!Equals(slot.Value, value)) return false;
+            if (!Equals(slot.Value, value) || !Likeness.Holds(slot.Value, value)) return false;
         return true;
     }
 

@@ -45,7 +45,7 @@ internal static class PgTimeFunctions
         {
             Volatility = Volatility.Volatile,
         },
-        Strict("txid_current", "> int8", a => TransactionId(a.Context)) with { Volatility = Volatility.Stable, IsLocal = true },
+        Strict("txid_current", "> int8", a => a.Context.Settings.TransactionId(a.Context.Began)) with { Volatility = Volatility.Stable, IsLocal = true },
         Strict("make_timestamptz", "int4 int4 int4 int4 int4 float8 text? > timestamptz", a => MomentOf(a)),
         Strict("make_date", "int4 int4 int4 > date", a => DayOf(a.Whole(0), a.Whole(1), a.Whole(2))),
         Strict("make_time", "int4 int4 float8 > time", a => ClockOf(a.Whole(0), a.Whole(1), a.Float(2))),
@@ -77,10 +77,6 @@ internal static class PgTimeFunctions
     /// <summary>An operator that takes its sides in either order.</summary>
     private static IEnumerable<PgFunction> Both(string sign, string one, string other, string result, Func<PgArguments, int, int, object> apply) =>
         [Strict(sign, $"{one} {other} > {result}", a => apply(a, 0, 1)), Strict(sign, $"{other} {one} > {result}", a => apply(a, 1, 0))];
-
-    /// <summary>The cluster has no transaction counter. This is the microsecond since 2020 at which it began, and 12 bits of the process ID.</summary>
-    private static long TransactionId(PgContext context) =>
-        ((Of(context.Began.UtcDateTime) - DayOf(2020, 1, 1)) << 12) + (context.Settings.ProcessId & 0xFFF);
 
     /// <summary>A numeric offset counts eastwards here, as in a literal, but westwards in AT TIME ZONE.</summary>
     private static long MomentOf(PgArguments a)
