@@ -1,6 +1,7 @@
 using System.Text;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
+using Harper.Tests.Components;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Postgres.PgProbe;
@@ -182,6 +183,68 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
                 Assert.Equal("""[{"u":-29}]""", found.GetRawText());
             }
         }
+    }
+
+    [Fact]
+    public async Task A_policy_should_not_pass_a_write_by_a_row_that_committed_intents_replace()
+    {
+        const string Schema = """
+            type crew @table @export { id: Int @primaryKey }
+            type duty @table { id: Int @primaryKey  crewId: Int @indexed  crew: crew @relationship(from: "crewId") }
+            """;
+        using var large = await CreateAsync("crew");
+        await voters.UntilReplicatedAsync();
+        var node = voters.Nodes[0];
+        await node.CallAsync(new Application { ["schema.graphql"] = Schema }.Deployment("duties"));
+        var duty = new { read = true, insert = true, update = true, delete = true, rows = new { write = "crew.n = 0" } };
+        var impersonate = new { role = new { permission = new { data = new { tables = new { duty } } } } };
+        object Insert(int id) => new { operation = "insert", table = "duty", records = new[] { new { id, crewId = 30 } }, impersonate };
+
+        await RunAsync(large, "BEGIN; UPDATE crew SET n = 1");
+        await voters.UntilReplicatedAsync();
+        await node.CallAsync(Insert(1));
+        var interrupted = _buffer.InterruptAfterOneBatchAsync();
+        var committing = large.AskAsync("COMMIT");
+        await interrupted;
+        await voters.UntilReplicatedAsync();
+        Assert.Equal(503, (await node.RunAsync(Insert(2))).Status);
+        _buffer.OnBatch = null;
+        await committing;
+        await UntilCleanAsync();
+        Assert.Equal(403, (await node.RunAsync(Insert(2))).Status);
+    }
+
+    [Fact]
+    public async Task A_size_limit_should_say_why_intents_are_unavailable()
+    {
+        var node = voters.Nodes[0];
+        using var admin = await LogInAsync(node.Address);
+        await RunAsync(admin, "CREATE TABLE bulky (id int PRIMARY KEY, body text)");
+        var rows = new { read = "id > 0" };
+        var bulky = new { read = true, insert = true, update = true, delete = true, attribute_permissions = Array.Empty<object>(), rows };
+        await node.CallAsync(new { operation = "add_role", role = "limited", permission = new { data = new { tables = new { bulky } } } });
+        await node.CallAsync(new { operation = "add_user", role = "limited", username = "ann", password = SecuredNode.Password, active = true });
+        using var ann = await LogInAsync(node.Address, "ann");
+        Assert.Equal("error 54000; ready I", await ann.AskAsync("INSERT INTO bulky SELECT i, repeat('x', 500000) FROM generate_series(1, 33) i"));
+        Assert.EndsWith("has a row-level security policy", ann.Fields['M']);
+    }
+
+    [Fact]
+    public async Task Intents_should_survive_a_leadership_transfer_and_a_rename()
+    {
+        using var large = await CreateAsync("moved");
+
+        // So many rows are renamed in place.
+        _buffer.Dispose();
+        await RunAsync(large, "INSERT INTO moved SELECT i, 0, i FROM generate_series(31, 1100) i");
+        using var buffer = new SmallBuffer();
+        await RunAsync(large, "BEGIN; ALTER TABLE moved RENAME TO moving; UPDATE moving SET n = 1 WHERE id <= 30; COMMIT");
+        await RunAsync(large, "BEGIN; UPDATE moving SET n = n + 1 WHERE id <= 30");
+        var leader = await Voters.LeaderAsync(voters.Nodes);
+        await leader.CallAsync(new { operation = "transfer_leadership", node = voters.Nodes.Last(node => node != leader).Address });
+        await RunAsync(large, "ALTER TABLE moving RENAME TO arrived; UPDATE arrived SET n = n + 1 WHERE id <= 30; COMMIT");
+        await UntilCleanAsync();
+        Assert.Equal("1100|90", await large.RowsAsync("SELECT count(*), sum(n) FROM arrived"));
     }
 
     private static IDatabaseHandle DataOf(LocalNode node) => node.Databases.Find(DatabaseName.Data)!;

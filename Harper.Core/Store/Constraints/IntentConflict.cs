@@ -12,7 +12,7 @@ internal static class IntentConflict
     public static string MessageOf(TableName intents) =>
         $"{Words} of '{HiddenTables.TargetOf(intents)}': try again when it has ended ({HiddenTables.IdOf(intents)})";
 
-    public static OperationError Error(TableName intents) => new(503, MessageOf(intents)) { RetryAfterSeconds = 1, Case = WriteCase.Unavailable };
+    public static OperationError Error(TableName intents) => new OperationError(503, MessageOf(intents)) { RetryAfterSeconds = 1 }.Unwritten();
 
     /// <summary>The intent table that a refusal names, or null if it has ended.</summary>
     public static TableName? FindIn(DatabaseCatalog catalog, string message) =>

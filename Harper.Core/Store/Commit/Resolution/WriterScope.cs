@@ -26,6 +26,9 @@ internal sealed class WriterScope(CommitGroup group) : RuleScope(group.Now, grou
     /// <summary>A table whose incomplete index a rule has read, so that no verdict counts; null: there is none.</summary>
     public TableDefinition? Unready { get; private set; }
 
+    /// <summary>Committed write intents on a table that a policy has read. Its stored rows may be outdated, so no verdict counts.</summary>
+    public TableName? UnresolvedIntents { get; private set; }
+
     public override TableDefinition? TableOf(TableName name) => group.State.Tables.GetValueOrDefault(name)?.Definition;
 
     /// <summary>Called before the transaction changes the row.</summary>
@@ -50,6 +53,7 @@ internal sealed class WriterScope(CommitGroup group) : RuleScope(group.Now, grou
     protected override IEnumerable<RelatedRow> Read(TableDefinition table, AttributeDefinition attribute, RecordKey value)
     {
         var state = group.State.Tables[table.Name];
+        UnresolvedIntents ??= Array.Find(IntentDraft.TablesOn(group.State, table.Name), one => WriteIntents.StateOf(one.Definition).IsCommitted)?.Name;
         if (!_visible.TryGetValue(table.Id, out var visible)) _visible[table.Id] = visible = new VisibleRecords(Now);
         IEnumerable<RecordKey> keys = attribute.Name == table.PrimaryKey ? [value] : PendingIn(state, attribute)[value].Concat(Stored(table, attribute, value));
         foreach (var key in keys)

@@ -84,6 +84,10 @@ internal static class Restarts
             {
                 reason = RestartReason.DuplicateKey;
             }
+            catch (OperationError error) when (transaction.Large.ExplainLimit(error) is { } explained)
+            {
+                throw explained;
+            }
 
             var waited = transaction.Locks.TimeWaited - waitedBefore;
             if (parts.Sql.Time.GetElapsedTime(began) - waited > parts.Sql.Operations.ReadDeadline) throw PgTransaction.Overtaken();

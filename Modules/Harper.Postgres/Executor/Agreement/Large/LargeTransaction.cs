@@ -6,6 +6,7 @@ using Harper.Core.Agreement;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Transactions;
@@ -24,6 +25,7 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
     private readonly Dictionary<TableName, long?> _inserted = [];
 
     private ScratchFile? _scratch;
+    private string? _obstacle;
     private (IDatabaseHandle Database, OwnIntents Intents)? _committing;
 
     public ScratchFile Scratch => _scratch ??= new ScratchFile(parts.Sql.ScratchFolder);
@@ -32,11 +34,17 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
 
     public static bool CanHaveIntents(TableDefinition table) => table is { IsAgreed: true, Declaration: not null };
 
-    /// <summary>Only the leader applies row-level security to writes, and it cannot do so for intents.</summary>
     public bool IsAvailable(DatabaseName name, Caller caller) =>
-        parts.Data.Databases.Find(name) is { } database && caller.Rules?.MayLimit(database.Engine.Catalog) != true
-        && (transaction.Pending.Intents is not null
-            || (transaction.Pending.LoadedTables.IsEmpty && parts.Data.AllKnowWriteIntents && parts.Data.Writes.Agreed!.AllowsIntents(database)));
+        parts.Data.Databases.Find(name) is { } database && (_obstacle = FindObstacle(database, caller)) is null;
+
+    /// <summary>Adds to the error of a size limit why the transaction could not use intents. Returns null for any other error.</summary>
+    public OperationError? ExplainLimit(OperationError error)
+    {
+        if (_obstacle is null || (transaction.Pending.First is var (_, table) && !CanHaveIntents(table))) return null;
+        var message = PgError.MessageOf(error);
+        if (message != Proposal.TooLarge && !message.EndsWith(PgError.AdviceForLargeWrites, StringComparison.Ordinal)) return null;
+        return new OperationError(error.Status, $"{message}. Large transactions are unavailable because {_obstacle}") { Sql = error.Sql };
+    }
 
     public LargeScope ScopeOf(DatabaseName database, Caller caller, string text, CancellationToken cancellation) =>
         new(parts, transaction, caller, parts.Data.Databases.Require(database, 404), text, cancellation);
@@ -158,6 +166,17 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
         _scratch?.Dispose();
         _inserted.Clear();
         _scratch = null;
+        _obstacle = null;
+    }
+
+    private string? FindObstacle(IDatabaseHandle database, Caller caller)
+    {
+        // Only the leader applies row-level security to writes, and it cannot do so for intents.
+        if (caller.Rules?.MayLimit(database.Engine.Catalog) == true) return "this role or database has a row-level security policy";
+        if (transaction.Pending.Intents is not null) return null;
+        if (!transaction.Pending.LoadedTables.IsEmpty) return "this transaction has rewritten a table for a bulk load";
+        if (!parts.Data.AllKnowWriteIntents) return "a member runs an earlier release, or has not connected since this node started";
+        return parts.Data.Writes.Agreed!.AllowsIntents(database) ? null : "the database is replicated with row or table filters";
     }
 
     /// <summary>Applies the conditions that the leader would have checked at the commit.</summary>
