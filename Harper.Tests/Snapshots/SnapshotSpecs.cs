@@ -97,6 +97,7 @@ public sealed class SnapshotSpecs : IDisposable
         Source.CreateTable(hidden, spec => spec with { Replicate = why is "unreplicated" or "emptied" ? false : null });
         var (secret, shared) = (Upload(Source, "SECRET"), Upload(Source, "SHARED"));
         Source.Write(Insert("SECRET", ("SECRET", "SECRET"), ("one", secret), ("two", shared)) with { Table = hidden }, Insert("p", ("pic", shared)));
+        Source.Commit(CommitRequest.LooseBlob.Restored(new BlobPiece("unfinished", 0, false, null, ContentOf("SECRET"))));
         if (isCompacted) Source.Store.Compact();
         if (why == "filtered") _pair.Filter = TableFilter.AllBut([hidden]);
         if (why == "dropped") Source.Commit(new CommitRequest.Schema([new SchemaEdit.DropTable(hidden)]));
