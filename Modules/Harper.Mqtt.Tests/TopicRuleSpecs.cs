@@ -47,6 +47,11 @@ public sealed class TopicRuleSpecs
             foreach (var filter in found.Where(_ => topic.StartsWith("a/", StringComparison.Ordinal)))
                 Assert.StartsWith(filter.KeyPrefixBelow("a")!, topic[2..], StringComparison.Ordinal);
         }, iter: 1000, threads: 1);
+    }
+
+    [Fact]
+    public void Any_bytes_should_be_a_packet_or_a_fault() => Gen.Select(Gen.Byte, Gen.OneOf(Gen.Byte[0, 3], Gen.Byte).Array[0, 24], Gen.Bool).Sample(
+        (header, body, isFive) => Assert.True(Record.Exception(() => PacketRules.Check(header, body, isFive)) is null or MqttFault), iter: 1000, threads: 1);
 
     [Fact]
     public void Authentication_data_without_a_method_should_be_refused()
@@ -55,11 +60,6 @@ public sealed class TopicRuleSpecs
         var fault = Assert.Throws<MqttFault>(() => PacketRules.Check(0x10, connect, isFive: true));
         Assert.Contains("authentication method", fault.Message, StringComparison.Ordinal);
     }
-    }
-
-    [Fact]
-    public void Any_bytes_should_be_a_packet_or_a_fault() => Gen.Select(Gen.Byte, Gen.OneOf(Gen.Byte[0, 3], Gen.Byte).Array[0, 24], Gen.Bool).Sample(
-        (header, body, isFive) => Assert.True(Record.Exception(() => PacketRules.Check(header, body, isFive)) is null or MqttFault), iter: 1000, threads: 1);
 
     [Fact]
     public void A_message_should_go_to_a_connected_member_of_its_time_and_else_to_one_that_comes_back()
