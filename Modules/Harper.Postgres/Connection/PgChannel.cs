@@ -142,12 +142,16 @@ internal sealed class PgChannel(IDuplexPipe pipe, PgLimits limits, MemoryBudget 
         late.CancelAfter(patience);
         try
         {
-            if (await flushing.ConfigureAwait(false) is { IsCompleted: true } or { IsCanceled: true }) throw new EndOfStreamException();
+            var flushed = await flushing.ConfigureAwait(false);
+            if (flushed.IsCompleted) throw new EndOfStreamException();
+            if (flushed.IsCanceled) throw NotReading();
         }
         catch (OperationCanceledException)
         {
-            throw new IOException("The client does not read.");
+            throw NotReading();
         }
+
+        static IOException NotReading() => new("The client does not read.");
     }
 
     private async ValueTask FillAsync(Memory<byte> into, TimeSpan patience, CancellationToken leaving)
