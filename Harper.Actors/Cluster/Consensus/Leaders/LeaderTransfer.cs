@@ -23,6 +23,7 @@ internal sealed class LeaderTransfer(RaftGroup raft, Fellows fellows, ILogger lo
         try
         {
             if (await lead.DrainAsync(default).ConfigureAwait(false)) states = ExportStates(lead);
+            lead.StopAppending();
             raft.Hurry();
             await WaitUntilAsync(() => lead.Lost.IsCancellationRequested || HasWholeLog(move.To, lead)).ConfigureAwait(false);
         }

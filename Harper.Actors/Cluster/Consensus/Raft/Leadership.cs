@@ -16,6 +16,7 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
     private readonly CancellationTokenSource _closing = CancellationTokenSource.CreateLinkedTokenSource(lost);
     private readonly ConcurrentDictionary<NodeName, StrongBox<long>> _work = new();
     private bool _isClosed;
+    private volatile bool _isLogFinal;
     private int _requests;
     private long _closedUntil;
 
@@ -43,6 +44,9 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
     public List<(NodeName Sender, long Requests)> TakeWork() =>
         [.. _work.Select(sender => (sender.Key, Interlocked.Exchange(ref sender.Value.Value, 0)))];
 
+    /// <summary>Refuses the entries of background work too, since a successor that lacks one would lose its election.</summary>
+    public void StopAppending() => _isLogFinal = true;
+
     /// <summary>Refuses requests for the rest of the term. False if the term is already ending.</summary>
     public bool TryClose()
     {
@@ -56,7 +60,7 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
     public async Task<long> AppendAsync(byte kind, ReadOnlyMemory<byte> bytes)
     {
         var entry = new LogEntry(term, kind, bytes) { Applied = new(TaskCreationOptions.RunContinuationsAsynchronously) };
-        if (lost.IsCancellationRequested || group.Log.Append(entry) is not { } index) throw new NotLeadingException();
+        if (lost.IsCancellationRequested || _isLogFinal || group.Log.Append(entry) is not { } index) throw new NotLeadingException();
         var isDecision = kind == (byte)AgreedTopic.Tables;
         if (isDecision) await Short.CommitAsync(entry, index).ConfigureAwait(false);
         else group.Hurry();

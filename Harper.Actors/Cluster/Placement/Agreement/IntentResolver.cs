@@ -54,7 +54,7 @@ internal sealed partial class IntentResolver(ILeadership lead, LeaderLocks locks
         }
         catch (Exception failure)
         {
-            if (!lead.Lost.IsCancellationRequested) LogInterrupted(log, database.Name.Value, failure.Message);
+            if (!lead.Closing.IsCancellationRequested) LogInterrupted(log, database.Name.Value, failure.Message);
         }
         finally
         {
