@@ -27,7 +27,9 @@ internal sealed class RuledTransaction(
     /// <param name="stored">Gives a record even if it was written with a time in the past.</param>
     public bool MayEnd(Func<Table, string, RecordValues?> stored)
     {
-        var open = writes.Select(RowOf).Distinct().Where(row => stored(row.Table, row.Key) is not null).ToList();
+        // Deleting an expired row leaves it stored, but does not write it.
+        var open = writes.Where(write => write.Verb != Verb.Delete)
+            .Select(RowOf).Distinct().Where(row => stored(row.Table, row.Key) is not null).ToList();
         while (open.RemoveAll(row => Passes(row, stored(row.Table, row.Key)!) && _withheld.Remove(row)) > 0) continue;
         return open.Count == 0;
     }
