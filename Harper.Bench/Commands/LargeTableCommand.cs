@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Harper.Bench.Scale;
 using Harper.Bench.Systems;
+using static Harper.Bench.Scale.LargeTableStep;
 
 namespace Harper.Bench.Commands;
 
@@ -14,7 +15,17 @@ internal static class LargeTableCommand
         DefaultValueFactory = _ => 600,
     };
 
-    public static Command Create() => new("large-table", "Key access, a restart, a dump and a joining node on one very large table") { Rows, LoadMinutes };
+    private static readonly Option<LargeTableStep[]> Steps = new("--steps")
+    {
+        Description = "What is measured, in this order",
+        AllowMultipleArgumentsPerToken = true,
+        DefaultValueFactory = _ => [Load, Keys, Restart, Keys, Dump, Join],
+    };
+
+    private static readonly Option<bool> Keep = new("--keep") { Description = "Keeps the loaded table, so that the next run continues with it" };
+
+    public static Command Create() =>
+        new("large-table", "Key access, a restart, a dump and a joining node on one very large table") { Rows, LoadMinutes, Steps, Keep };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -25,14 +36,20 @@ internal static class LargeTableCommand
         {
             using var target = new HarperTarget(ours, folder, LargeTable.Schema);
             ScaleMeter meter;
-            using (var sql = new ScaleConnection(target)) meter = new ScaleMeter(target, sql);
-            new LargeTable(ours, target, meter, folder).Run((long)(parse.GetValue(Rows) * settings.Trial), TimeSpan.FromMinutes(parse.GetValue(LoadMinutes)));
+            using (var sql = new ScaleConnection(target))
+            {
+                sql.Execute("DROP TABLE IF EXISTS bystander");
+                meter = new ScaleMeter(target, sql) { PauseFactor = 10 };
+            }
+
+            var (rows, loadTime) = ((long)(parse.GetValue(Rows) * settings.Trial), TimeSpan.FromMinutes(parse.GetValue(LoadMinutes)));
+            new LargeTable(ours, target, meter, folder).Run(parse.GetValue(Steps)!, rows, loadTime);
             return 0;
         }
         finally
         {
             RunningNodes.KillAll();
-            if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
+            if (!parse.GetValue(Keep) && Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         }
     }
 }

@@ -11,6 +11,9 @@ internal static class ProcessTree
     /// <summary>Bytes passed to write calls. Sends on sockets are not among them.</summary>
     public static long WrittenBytes(int process) => Sum(process, "io", "wchar:");
 
+    /// <summary>Bytes returned by read calls, also from the page cache.</summary>
+    public static long ReadBytes(int process) => Sum(process, "io", "rchar:");
+
     private static long Sum(int process, string file, string field) =>
         Directory.EnumerateDirectories("/proc")
             .Select(folder => int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var id) ? id : 0)

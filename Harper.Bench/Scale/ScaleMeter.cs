@@ -18,6 +18,9 @@ internal sealed class ScaleMeter
 
     public IScaleTarget Target { get; }
 
+    /// <summary>Multiplies the pauses between probes, whose own CPU would distort a long measurement.</summary>
+    public int PauseFactor { get; init; } = 1;
+
     /// <summary>Measures a short operation, after as many runs again to warm up. It gets the number of its run.</summary>
     public void Repeat(string name, int times, Action<int> operation)
     {
@@ -43,9 +46,9 @@ internal sealed class ScaleMeter
         Console.WriteLine($"| {name} | {Target.Name} | {cpuMs:n3} ms | {peak >> 20:n0} MiB | {stall} | {disk?.Invoke()} |");
     }
 
-    private static void Poll(Task running, int pauseMs, Action probe)
+    private void Poll(Task running, int pauseMs, Action probe)
     {
         probe();
-        while (Task.WaitAny([running], pauseMs) < 0) probe();
+        while (Task.WaitAny([running], PauseFactor * pauseMs) < 0) probe();
     }
 }
