@@ -19,7 +19,7 @@ internal static class LargeTableCommand
     {
         Description = "What is measured, in this order",
         AllowMultipleArgumentsPerToken = true,
-        DefaultValueFactory = _ => [Load, Keys, Restart, Keys, Dump, Join],
+        DefaultValueFactory = _ => [LargeTableStep.Load, Keys, Restart, Keys, Dump, Join],
     };
 
     private static readonly Option<bool> Keep = new("--keep") { Description = "Keeps the loaded table, so that the next run continues with it" };
