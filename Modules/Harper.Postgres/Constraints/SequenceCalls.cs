@@ -23,41 +23,42 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
     private readonly Dictionary<string, long> _earlier = [];
     private readonly string? _earlierLast = connection.Transaction.Sequences.Last;
     private Track? _last;
+    private int _conflicts;
 
-    /// <summary>Runs until the values that the run has used are those that the cluster gives. A run must have no lasting effect.</summary>
-    public Task<T> RunAsync<T>(Func<Task<T>> run, CancellationToken cancellation) => RunAsync(run, locks: null, cancellation);
-
-    /// <param name="locks">Those of a write, which must have its table before it draws.</param>
-    public async Task<T> RunAsync<T>(Func<Task<T>> run, PgStatementLocks? locks, CancellationToken cancellation)
+    /// <summary>Computes one batch of a load or a rewrite, which restarts apart from its statement.</summary>
+    public Task<T> RunAsync<T>(Func<Task<T>> run, CancellationToken cancellation) => Restarts.RunAttemptsAsync(connection.Parts, connection.Transaction, _ =>
     {
-        for (var runs = 0; runs < MostRuns; runs++)
+        cancellation.ThrowIfCancellationRequested();
+        return RunOnceAsync(run, locks: null, cancellation);
+    }, cancellation);
+
+    /// <summary>Asks for a restart unless the cluster gives the values that the run has used. A run must have no lasting effect.</summary>
+    /// <param name="locks">Those of a write, which must have its table before it draws.</param>
+    public async Task<Attempt<T>> RunOnceAsync<T>(Func<Task<T>> run, PgStatementLocks? locks, CancellationToken cancellation)
+    {
+        foreach (var (id, track) in _tracks)
         {
-            foreach (var (id, track) in _tracks)
-            {
-                // The declaration may have changed since a run that drew nothing.
-                if (!track.HasDecided) _tracks.Remove(id);
-                track.BeginRun();
-            }
-
-            _last = null;
-            T result;
-            try
-            {
-                result = await run().ConfigureAwait(false);
-            }
-            catch (OperationError error) when (error.Sql is { State: ['2', ..] } && locks is not { IsDeferred: true })
-            {
-                // As in PostgreSQL a row that fails has used up its values. It may also have failed only for a value that is not its own.
-                if (await ConfirmAsync(cancellation).ConfigureAwait(false)) throw;
-                continue;
-            }
-
-            if (locks is { IsDeferred: true } && _tracks.Values.FirstOrDefault() is { } first)
-                await locks.DrawWithLocksAsync(first.Sequence, first.Guesses).ConfigureAwait(false);
-            if (await ConfirmAsync(cancellation).ConfigureAwait(false)) return result;
+            // The declaration may have changed since a run that drew nothing.
+            if (!track.HasDecided) _tracks.Remove(id);
+            track.BeginRun();
         }
 
-        throw PgTransaction.Overtaken();
+        _last = null;
+        T result;
+        try
+        {
+            result = await run().ConfigureAwait(false);
+        }
+        catch (OperationError error) when (error.Sql is { State: ['2', ..] } && locks is not { IsDeferred: true })
+        {
+            // As in PostgreSQL a row that fails has used up its values. It may also have failed only for a value that is not its own.
+            if (await ConfirmAsync(cancellation).ConfigureAwait(false)) throw;
+            return new(RestartReason.SequenceConflict);
+        }
+
+        if (locks is { IsDeferred: true } && _tracks.Values.FirstOrDefault() is { } first)
+            await locks.DrawWithLocksAsync(first.Sequence, first.Guesses).ConfigureAwait(false);
+        return await ConfirmAsync(cancellation).ConfigureAwait(false) ? new(result) : new(RestartReason.SequenceConflict);
     }
 
     /// <summary>For a default, which needs no right to its sequence.</summary>
@@ -117,6 +118,8 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
     {
         var areRight = true;
         foreach (var track in _tracks.Values) areRight &= await track.ConfirmAsync(cancellation).ConfigureAwait(false);
+        _conflicts = areRight ? 0 : _conflicts + 1;
+        if (_conflicts >= MostRuns) throw PgTransaction.Overtaken();
         if (!areRight) return false;
         foreach (var (id, track) in _tracks)
             if (track.Current is { } value) _session.Current[id] = value;

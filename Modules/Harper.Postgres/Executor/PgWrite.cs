@@ -47,7 +47,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
 
         // The commit refuses a key that is taken, so the usual INSERT reads nothing.
         var isBlind = isAlone && _statement is PgStatement.CopyIn or PgStatement.Insert { Conflict: null };
-        var outcome = await Restarts.RunAsync(session.Parts, session.Transaction, async reason =>
+        var outcome = await Restarts.RunAttemptsAsync(session.Parts, session.Transaction, async reason =>
         {
             if (locks is null || reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey or RestartReason.IndexBuilding)
             {
@@ -59,7 +59,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             isBlind &= locks.IsOptimistic;
             try
             {
-                return await locks.RunOnceAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation)).ConfigureAwait(false);
+                return await locks.RunOnceAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation), reason).ConfigureAwait(false);
             }
             finally
             {
@@ -84,7 +84,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         return new PgWritten($"INSERT 0 {load.Count}", null, []);
     }
 
-    private async Task<(PendingRows Pending, PgWritten Answer)> RunOnceAsync(
+    private async Task<Attempt<(PendingRows Pending, PgWritten Answer)>> RunOnceAsync(
         SqlHost host, PgStatementLocks locks, PendingRows pending, bool isAlone, bool isBlind, CancellationToken cancellation)
     {
         WriteLowering plan;
@@ -92,8 +92,10 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         PgWritten answer;
         try
         {
-            (plan, records, answer) = await _sequences.RunAsync(() => WriteAsync(host, locks, pending, isAlone, isBlind, cancellation), locks, cancellation)
+            var attempt = await _sequences.RunOnceAsync(() => WriteAsync(host, locks, pending, isAlone, isBlind, cancellation), locks, cancellation)
                 .ConfigureAwait(false);
+            if (attempt.Restart is { } reason) return new(reason);
+            (plan, records, answer) = attempt.Result;
         }
         catch (OperationError error) when (WriteDependencies.IsConflict(error) && !locks.IsDeferred)
         {
@@ -104,11 +106,11 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         var written = plan.Written is [] ? records.Pending
             : ReplicaRole.NoteWrite(session, _settings, records.Pending, plan.Table, plan.Schema, isLoad: false);
         await locks.LockWrittenAsync(plan).ConfigureAwait(false);
-        if (!isAlone) return (written, answer);
+        if (!isAlone) return new((written, answer));
         host.EndReading();
         var commit = await session.Transaction.StoreAsync(written, session.Caller, locks.IsOptimistic, cancellation).ConfigureAwait(false);
         Stamp(plan, answer.Rows, records.Now, commit);
-        return (pending, answer);
+        return new((pending, answer));
     }
 
     /// <summary>Makes the pending writes and the answer, and has no other effect.</summary>

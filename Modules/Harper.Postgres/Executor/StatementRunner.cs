@@ -129,7 +129,8 @@ internal sealed class StatementRunner(PgSession session)
         PgPrepared prepared, object?[] values, PgStatementLocks locks, StatementResult result, CancellationToken cancellation)
     {
         var calls = new SequenceCalls(session, mayWrite: !_transaction.Settings.IsReadOnly);
-        result.Buffered = await locks.RunAsync(host => calls.RunAsync(() => ReadAsync(locks.ContextOf(host)), cancellation)).ConfigureAwait(false);
+        result.Buffered = await locks.RunAsync(host => calls.RunOnceAsync(() => ReadAsync(locks.ContextOf(host)), locks: null, cancellation))
+            .ConfigureAwait(false);
 
         async Task<object?[][]> ReadAsync(PgContext context)
         {

@@ -71,18 +71,28 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
     public PgContext ContextOf(SqlHost host) => _transaction.ContextOf(_host = host, this);
 
     /// <summary>Runs the statement until it has met no outdated row. A run must have no lasting effect before it has all its locks.</summary>
-    public Task<T> RunAsync<T>(Func<SqlHost, Task<T>> run) => Restarts.RunAsync(session.Parts, _transaction, _ => RunOnceAsync(run), cancellation);
+    public Task<T> RunAsync<T>(Func<SqlHost, Task<Attempt<T>>> run) =>
+        Restarts.RunAttemptsAsync(session.Parts, _transaction, reason => RunOnceAsync(run, reason), cancellation);
 
     /// <exception cref="RestartException">The statement must run again.</exception>
-    public async Task<T> RunOnceAsync<T>(Func<SqlHost, Task<T>> run)
+    public async Task<Attempt<T>> RunOnceAsync<T>(Func<SqlHost, Task<Attempt<T>>> run, RestartReason? reason)
     {
         _canRestart = true;
         try
         {
-            using var host = _host = session.HostOf(Prepared?.Text ?? statement.Text, cancellation);
-            var result = await run(host).ConfigureAwait(false);
-            if (IsDeferred) await AskDeferredAsync([]).ConfigureAwait(false);
-            return result;
+            // A newer snapshot could have more rows, whose sequence values would be guesses again.
+            var host = _host = reason == RestartReason.SequenceConflict ? Host : session.HostOf(Prepared?.Text ?? statement.Text, cancellation);
+            Attempt<T> attempt = default;
+            try
+            {
+                attempt = await run(host).ConfigureAwait(false);
+                if (attempt.Restart is null && IsDeferred) await AskDeferredAsync([]).ConfigureAwait(false);
+                return attempt;
+            }
+            finally
+            {
+                if (attempt.Restart != RestartReason.SequenceConflict) host.Dispose();
+            }
         }
         catch (OperationError) when (IsDeferred && !cancellation.IsCancellationRequested)
         {

@@ -27,6 +27,15 @@ internal enum RestartReason
 
     /// <summary>A constraint needed an index that was still being built.</summary>
     IndexBuilding,
+
+    /// <summary>Another session has drawn the sequence values that it had guessed.</summary>
+    SequenceConflict,
+}
+
+/// <summary>The outcome of one run. A restart that is usual under load is returned, because an exception would cost more than the run.</summary>
+internal readonly record struct Attempt<T>(T Result, RestartReason? Restart = null)
+{
+    public Attempt(RestartReason restart) : this(default!, restart) { }
 }
 
 internal sealed class RestartException(RestartReason reason) : Exception
@@ -45,8 +54,13 @@ internal static class Restarts
     private static readonly TimeSpan IndexPause = TimeSpan.FromMilliseconds(250);
 
     /// <param name="attempt">Gets the reason for the restart, or null the first time. A failed attempt must leave nothing but locks.</param>
-    public static async Task<T> RunAsync<T>(
-        PgParts parts, PgTransaction transaction, Func<RestartReason?, Task<T>> attempt, CancellationToken cancellation)
+    public static Task<T> RunAsync<T>(
+        PgParts parts, PgTransaction transaction, Func<RestartReason?, Task<T>> attempt, CancellationToken cancellation) =>
+        RunAttemptsAsync(parts, transaction, async reason => new Attempt<T>(await attempt(reason).ConfigureAwait(false)), cancellation);
+
+    /// <param name="attempt">One that returns a restart is always run again, so it must limit how often it does.</param>
+    public static async Task<T> RunAttemptsAsync<T>(
+        PgParts parts, PgTransaction transaction, Func<RestartReason?, Task<Attempt<T>>> attempt, CancellationToken cancellation)
     {
         var (began, waitedBefore) = (parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
         var (restarts, duplicates, pauseMs) = (0, 0, 1);
@@ -56,7 +70,9 @@ internal static class Restarts
         {
             try
             {
-                return await attempt(reason).ConfigureAwait(false);
+                (var result, reason) = await attempt(reason).ConfigureAwait(false);
+                if (reason is null) return result;
+                continue;
             }
             catch (RestartException restart)
             {
