@@ -120,7 +120,8 @@ internal sealed class ConsensusFeature : IConsensus
         raft.StandBack();
         if (raft.Lead is not { } lead) return;
         if (await _started.Keeper.Placement.TryLeaveAsync(raft, lead, "this node is shutting down").ConfigureAwait(false)) return;
-        await lead.DrainAsync(cancellation).ConfigureAwait(false);
+        Task draining = lead.DrainAsync();
+        await draining.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lead.Resign();
     }
 

@@ -22,10 +22,10 @@ internal sealed class LeaderTransfer(RaftGroup raft, Fellows fellows, ILogger lo
         ImmutableDictionary<AgreedTopic, ReadOnlyMemory<byte>> states = [];
         try
         {
-            if (await lead.DrainAsync(default).ConfigureAwait(false)) states = ExportStates(lead);
+            if (await lead.DrainAsync().ConfigureAwait(false)) states = ExportStates(lead);
             lead.StopAppending();
             raft.Hurry();
-            await WaitUntilAsync(() => lead.Lost.IsCancellationRequested || HasWholeLog(move.To, lead)).ConfigureAwait(false);
+            await Polling.UntilAsync(() => lead.Lost.IsCancellationRequested || HasWholeLog(move.To, lead), StepDeadline).ConfigureAwait(false);
         }
         finally
         {
@@ -55,20 +55,8 @@ internal sealed class LeaderTransfer(RaftGroup raft, Fellows fellows, ILogger lo
     public async Task TakeOverAsync(Handover handover)
     {
         await raft.CampaignAsync(handover).ConfigureAwait(false);
-        if (!await WaitUntilAsync(() => raft.Lead is not null).ConfigureAwait(false))
+        if (!await Polling.UntilAsync(() => raft.Lead is not null, StepDeadline).ConfigureAwait(false))
             throw new VoterLinkException("it did not win the election");
-    }
-
-    private static async Task<bool> WaitUntilAsync(Func<bool> condition)
-    {
-        using var deadline = new CancellationTokenSource(StepDeadline);
-        while (!condition())
-        {
-            if (deadline.IsCancellationRequested) return false;
-            await Task.Delay(2, CancellationToken.None).ConfigureAwait(false);
-        }
-
-        return true;
     }
 
     private bool HasWholeLog(NodeName successor, Leadership lead) => raft.Members.Any(member =>

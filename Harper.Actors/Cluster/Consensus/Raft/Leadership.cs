@@ -7,18 +7,29 @@ namespace Harper.Actors.Consensus;
 
 internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, CancellationToken lost) : ILeadership
 {
-    /// <summary>How long <see cref="DrainAsync"/> waits for running requests, and how long it keeps new ones out in case the lead does not pass.</summary>
-    private const long DrainMs = 2000, ClosedMs = 3000;
-
     /// <summary>The time of two elections.</summary>
     private const long SuccessorMs = 6000;
 
+    private static readonly TimeSpan DrainDeadline = TimeSpan.FromSeconds(2);
+
     private readonly CancellationTokenSource _closing = CancellationTokenSource.CreateLinkedTokenSource(lost);
     private readonly ConcurrentDictionary<NodeName, StrongBox<long>> _work = new();
-    private bool _isClosed;
-    private volatile bool _isLogFinal;
+    private volatile State _state;
     private int _requests;
-    private long _closedUntil;
+
+    private enum State
+    {
+        Open,
+
+        /// <summary>Refuses requests until <see cref="Resume"/>.</summary>
+        Paused,
+
+        /// <summary>Refuses requests for the rest of the term.</summary>
+        Closed,
+
+        /// <summary>Also refuses new entries.</summary>
+        Sealed,
+    }
 
     public Guid Group => group.Log.Group.Id;
 
@@ -45,22 +56,25 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
         [.. _work.Select(sender => (sender.Key, Interlocked.Exchange(ref sender.Value.Value, 0)))];
 
     /// <summary>Refuses the entries of background work too, since a successor that lacks one would lose its election.</summary>
-    public void StopAppending() => _isLogFinal = true;
+    public void StopAppending() => _state = State.Sealed;
 
     /// <summary>Refuses requests for the rest of the term. False if the term is already ending.</summary>
     public bool TryClose()
     {
-        if (lost.IsCancellationRequested || Interlocked.Exchange(ref _isClosed, true)) return false;
+        if (lost.IsCancellationRequested || !TryChange(State.Open, State.Closed)) return false;
         _closing.Cancel();
         return true;
     }
+
+    /// <summary>Accepts requests again after <see cref="DrainAsync"/>, unless the term is closed.</summary>
+    public void Resume() => TryChange(State.Paused, State.Open);
 
     public Task<long> AppendAsync(AgreedTopic topic, ReadOnlyMemory<byte> entry) => AppendAsync((byte)topic, entry);
 
     public async Task<long> AppendAsync(byte kind, ReadOnlyMemory<byte> bytes)
     {
         var entry = new LogEntry(term, kind, bytes) { Applied = new(TaskCreationOptions.RunContinuationsAsynchronously) };
-        if (lost.IsCancellationRequested || _isLogFinal || group.Log.Append(entry) is not { } index) throw new NotLeadingException();
+        if (lost.IsCancellationRequested || _state == State.Sealed || group.Log.Append(entry) is not { } index) throw new NotLeadingException();
         var isDecision = kind == (byte)AgreedTopic.Tables;
         if (isDecision) await Short.CommitAsync(entry, index).ConfigureAwait(false);
         else group.Hurry();
@@ -95,24 +109,17 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
     public bool Enter()
     {
         Interlocked.Increment(ref _requests);
-        return !Volatile.Read(ref _isClosed) && Environment.TickCount64 >= Volatile.Read(ref _closedUntil);
+        return _state == State.Open;
     }
 
     public void Exit() => Interlocked.Decrement(ref _requests);
 
     /// <summary>Lets running requests end and takes no new ones, so that none is left without a known outcome when the lead passes on.</summary>
     /// <returns>False if some are still running.</returns>
-    public async Task<bool> DrainAsync(CancellationToken cancellation)
+    public Task<bool> DrainAsync()
     {
-        var began = Environment.TickCount64;
-        Interlocked.Exchange(ref _closedUntil, began + ClosedMs);
-        while (Volatile.Read(ref _requests) > 0)
-        {
-            if (Environment.TickCount64 - began >= DrainMs) return false;
-            await Task.Delay(2, cancellation).ConfigureAwait(false);
-        }
-
-        return true;
+        TryChange(State.Open, State.Paused);
+        return Polling.UntilAsync(() => Volatile.Read(ref _requests) == 0, DrainDeadline);
     }
 
     public void Resign()
@@ -143,4 +150,6 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
             throw new NotLeadingException();
         }
     }
+
+    private bool TryChange(State from, State to) => Interlocked.CompareExchange(ref _state, to, from) == from;
 }

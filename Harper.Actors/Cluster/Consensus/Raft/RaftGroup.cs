@@ -155,7 +155,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
         try
         {
             if (next(Log.Voters) is not { } voters) return false;
-            if (!IsAmong(voters)) await lead.DrainAsync(cancellation).ConfigureAwait(false);
+            if (!IsAmong(voters)) await lead.DrainAsync().WaitAsync(cancellation).ConfigureAwait(false);
             // A majority of the present voters must have the change before. A round that began before the library knew them does not show that.
             await LearnVotersAsync().ConfigureAwait(false);
             await lead.ConfirmAsync().WaitAsync(cancellation).ConfigureAwait(false);
@@ -165,6 +165,11 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
             await changed.WaitAsync(cancellation).ConfigureAwait(false);
             await LearnVotersAsync().ConfigureAwait(false);
             return true;
+        }
+        catch
+        {
+            lead.Resume();
+            throw;
         }
         finally
         {

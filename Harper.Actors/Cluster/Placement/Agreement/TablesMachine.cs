@@ -44,21 +44,18 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private static readonly TimeSpan SchemaDeadline = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<DatabaseName, DecidedChanges> _decided = new();
-    private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, Rounds>> _rounds = [];
-    private readonly ConditionalWeakTable<ILeadership, LeaderLocks> _locks = [];
-    private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, LeaderSequences>> _sequences = [];
-    private readonly ConditionalWeakTable<ILeadership, IntentResolver> _resolvers = [];
+    private readonly ConditionalWeakTable<ILeadership, LeaderTerm> _terms = [];
     private readonly ClusterTime _time = new(parts.Others, parts.Clock, parts.Voters);
     private readonly ShapeCache _shapes = new();
 
     /// <summary>How many sessions and writes wait for a lock. Only the leader has any.</summary>
-    public int LockWaiters => _locks.Where(each => !each.Key.Lost.IsCancellationRequested).Sum(each => each.Value.Waiters);
+    public int LockWaiters => _terms.Where(each => !each.Key.Lost.IsCancellationRequested).Sum(each => each.Value.Locks.Waiters);
 
     public DecidedChanges? Find(DatabaseName database) => _decided.GetValueOrDefault(database);
 
     /// <summary>Null: this node has not decided for the database lately.</summary>
     public Rounds? LatestRounds(DatabaseName database) =>
-        _rounds.OrderByDescending(each => each.Key.Term).Select(each => each.Value.GetValueOrDefault(database)).FirstOrDefault();
+        _terms.OrderByDescending(each => each.Key.Term).Select(each => each.Value.FindRounds(database)).FirstOrDefault();
 
     public async Task<ReadOnlyMemory<byte>> AnswerAsync(ILeadership lead, NodeName asker, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
@@ -86,14 +83,14 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
     public Task TendAsync(ILeadership lead)
     {
-        LocksOf(lead).Sweep();
-        foreach (var database in parts.Databases.All) ResolverOf(lead).Wake(database);
+        TermOf(lead).Locks.Sweep();
+        foreach (var database in parts.Databases.All) TermOf(lead).Intents.Wake(database);
         foreach (var (name, decided) in _decided)
             if (!decided.Leases.Tables.IsEmpty) _ = ReadLeasesOf(lead, name).TendAsync();
-        return Task.WhenAll(_sequences.GetOrCreateValue(lead).Values.Select(sequences => sequences.TendAsync()));
+        return TermOf(lead).TendSequencesAsync();
     }
 
-    public bool TryExport(ILeadership lead, out ReadOnlyMemory<byte> state) => LocksOf(lead).TryExport(out state);
+    public bool TryExport(ILeadership lead, out ReadOnlyMemory<byte> state) => TermOf(lead).Locks.TryExport(out state);
 
     public async Task PrepareToLeadAsync(CancellationToken cancellation)
     {
@@ -109,29 +106,28 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         }
     }
 
-    public LeaderReadLeases ReadLeasesOf(ILeadership lead, DatabaseName database) => RoundsOf(lead, database).Leases;
+    public LeaderReadLeases ReadLeasesOf(ILeadership lead, DatabaseName database) => TermOf(lead).RoundsOf(database).Leases;
 
     /// <summary>Answers a call of this node that need not wait. After null, the same call is sent the usual way.</summary>
     public LockGrant? TryAnswer(ILeadership lead, LockCall call)
     {
         var (database, request) = call;
         if (request is not { Step: LockStep.Take, Draw: null, Wait: not LockWait.Skip, Wanted.IsEmpty: false }) return null;
-        return LocksOf(lead).TryGrant(request) is { } granted && TryReadIndex(lead, database) is { } index ? granted with { Index = index } : null;
+        return TermOf(lead).Locks.TryGrant(request) is { } granted && TryReadIndex(lead, database) is { } index ? granted with { Index = index } : null;
     }
 
     /// <summary>Null if the read has to wait for a majority or for a round.</summary>
-    public ReadIndex? TryReadIndex(ILeadership lead, DatabaseName database) => !lead.IsCurrent ? null
-        : Find(database) is { Last: not null } decided ? decided.ReadIndexIn(lead.Group) : ReadIndex.None;
+    public ReadIndex? TryReadIndex(ILeadership lead, DatabaseName database) => lead.IsCurrent ? KnownReadIndex(lead, database) : null;
 
     /// <summary>The grant names the last decision, so that its holder reads what the one before has written.</summary>
     private async ValueTask<LockGrant> LockAsync(ILeadership lead, LockCall call, CancellationToken cancellation)
     {
         var (database, request) = call;
-        var locks = LocksOf(lead);
+        var locks = TermOf(lead).Locks;
         if (request is { Step: LockStep.Read, Wanted.IsEmpty: false } && !locks.AreFree(request.Wanted)) throw LockRefusal.Busy.ToError();
         var granted = request.Step == LockStep.Read ? null : await locks.AskAsync(request).ConfigureAwait(false);
         if (request.Step is LockStep.Keep or LockStep.Reclaim) return granted!;
-        if (request.WantsCounters && _sequences.GetOrCreateValue(lead).GetValueOrDefault(database) is { } sequences)
+        if (request.WantsCounters && TermOf(lead).FindSequences(database) is { } sequences)
             await sequences.GiveBackAsync(cancellation).ConfigureAwait(false);
         if (request is { Step: LockStep.Take, Draw: { } draw })
         {
@@ -147,8 +143,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private async ValueTask<ReadIndex> ReadIndexAsync(ILeadership lead, DatabaseName database, CancellationToken cancellation)
     {
         await lead.ConfirmReadAsync().ConfigureAwait(false);
-        if (Find(database) is not { Last: not null } decided) return ReadIndex.None;
-        if (decided.ReadIndexIn(lead.Group) is { } index) return index;
+        if (KnownReadIndex(lead, database) is { } index) return index;
 
         // The database was dropped or restored, or is behind. A round finds out what the members have.
         var verdict = await JudgeAsync(lead, Proposal.WithoutWrites(database, ProposalPurpose.Judge, []), cancellation).ConfigureAwait(false);
@@ -163,7 +158,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         if (parts.Databases.Find(name) is not { } database) return [];
         if (!await database.WaitForVersionAsync(index.Last, SchemaDeadline, cancellation).ConfigureAwait(false)) return [];
         if (database.Engine.Catalog.Schema.Sequence(draw.Name) is not { Cache: 1 } sequence || sequence.Id != draw.Id) return [];
-        var verdict = await SequencesOf(lead, name).DrawAsync(sequence, draw.Count, cancellation).ConfigureAwait(false);
+        var verdict = await TermOf(lead).SequencesOf(name).DrawAsync(sequence, draw.Count, cancellation).ConfigureAwait(false);
         if (verdict.Result is not CommitResult.Written { Drawn: { } before }) return [];
         return [.. before.Following(sequence).Take(draw.Count).Select(step => step.Last)];
     }
@@ -189,26 +184,26 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
                 : Rounds.Resign(lead, parts, $"does not know {lack}: declare the table alike on every node");
         }
 
-        var rounds = RoundsOf(lead, proposal.Database);
+        var rounds = TermOf(lead).RoundsOf(proposal.Database);
         if (proposal.Request is { Writes.IsEmpty: true, Locks: not { HasWrites: true } })
             return await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false);
 
         // The first attempt of a commit has freed the locks that its repeat names.
         if (proposal.Request is { Locks: { } locks, Name: { IsInDoubt: true } name } && Of(proposal.Database).Recall(name, out _) is { } earlier)
         {
-            LocksOf(lead).Hear(locks);
+            TermOf(lead).Locks.Hear(locks);
             return earlier;
         }
 
         var deciding = LeaderSequences.Concerns(proposal) ? CountAsync(lead, proposal, cancellation)
-            : LocksOf(lead).DecideAsync(proposal, admitted => rounds.DecideAsync(admitted, cancellation));
+            : TermOf(lead).Locks.DecideAsync(proposal, admitted => rounds.DecideAsync(admitted, cancellation));
         return await deciding.ConfigureAwait(false);
     }
 
     /// <summary>Decides what may move or end the counter of a sequence.</summary>
     private Task<Verdict> CountAsync(ILeadership lead, Proposal proposal, CancellationToken cancellation)
     {
-        var sequences = SequencesOf(lead, proposal.Database);
+        var sequences = TermOf(lead).SequencesOf(proposal.Database);
         return LeaderSequences.DrawnBy(proposal) is var (sequence, count) ? sequences.DrawAsync(sequence, count, cancellation)
             : sequences.DecideAsync(proposal, cancellation);
     }
@@ -257,31 +252,20 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     }
 
     /// <summary>Empty unless this node leads.</summary>
-    public List<LockStatus> ListLocks() => [.. _locks.SelectMany(term => term.Value.List())];
+    public List<LockStatus> ListLocks() => [.. _terms.SelectMany(term => term.Value.Locks.List())];
 
-    private LeaderLocks LocksOf(ILeadership lead) =>
-        _locks.GetOrAdd(lead, static (lead, others) => new LeaderLocks(lead, mayHaveHolders: lead.EarlierTerm > 0 && others.All.Count > 0), parts.Others);
+    private LeaderTerm TermOf(ILeadership lead) => _terms.GetOrAdd(lead, static (lead, machine) => machine.BeginTerm(lead), this);
+
+    private LeaderTerm BeginTerm(ILeadership lead) => new(lead, parts, _time, Of);
+
+    /// <summary>Null if only a round can tell. The caller has confirmed the leadership.</summary>
+    private ReadIndex? KnownReadIndex(ILeadership lead, DatabaseName database) =>
+        Find(database) is { Last: not null } decided ? decided.ReadIndexIn(lead.Group) : ReadIndex.None;
 
     private Task<Verdict> FollowIntentsAsync(ILeadership lead, Proposal proposal, Verdict verdict, CancellationToken cancellation) =>
         parts.Databases.Find(proposal.Database) is { } database
-            ? ResolverOf(lead).FollowAsync(database, proposal, verdict, () => JudgeAsync(lead, proposal, cancellation), cancellation)
+            ? TermOf(lead).Intents.FollowAsync(database, proposal, verdict, () => JudgeAsync(lead, proposal, cancellation), cancellation)
             : Task.FromResult(verdict);
-
-    private IntentResolver ResolverOf(ILeadership lead) =>
-        _resolvers.GetOrAdd(lead, _ => new IntentResolver(lead, LocksOf(lead), name => RoundsOf(lead, name), parts.Log));
-
-    private Rounds RoundsOf(ILeadership lead, DatabaseName database)
-    {
-        var all = _rounds.GetOrCreateValue(lead);
-        return all.GetValueOrDefault(database) ?? all.GetOrAdd(database, new Rounds(lead, Of(database), _time, parts));
-    }
-
-    private LeaderSequences SequencesOf(ILeadership lead, DatabaseName database)
-    {
-        var all = _sequences.GetOrCreateValue(lead);
-        return all.GetValueOrDefault(database)
-            ?? all.GetOrAdd(database, new LeaderSequences(lead, database, parts.Databases, LocksOf(lead), RoundsOf(lead, database)));
-    }
 
     private DecidedChanges Of(DatabaseName database) => _decided.GetOrAdd(database, static (name, machine) => machine.Make(name), this);
 
