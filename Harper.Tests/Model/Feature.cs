@@ -47,7 +47,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("records that move", 40, dice => Use(dice, Shop.Roaming, Shop.Count), Write),
         new("strict tables", 40, dice => Use(dice, Shop.Vault, Shop.Open), Write),
         new("agreed tables", 12, dice => Use(dice, Shop.Seat, Shop.Name).Keys.Add("b"), Write, Transaction),
-        new("read leases", 300, dice => Use(dice, Shop.Seat, Shop.Name), LeasedWrite.Draw) { Opening = [LeasedWrite.Draw] },
+        new("read leases", 97, dice => Use(dice, Shop.Seat, Shop.Name), LeasedWrite.Draw) { GoesBySeed = true, Opening = [LeasedWrite.Draw] },
         new("cuts", 100, Nothing, CutOff, dice => dice.OneIn(2) ? new Heal() : null) { Opening = [CutOff] },
         new("deployments", 400, dice => Use(dice, Shop.Item, Shop.Name), Deploy) { Opening = [Deploy], Ending = [Deploy, Write, Write] },
         new("new indexes", 800, dice => Use(dice, Shop.Plain, Shop.Name), Search) { Opening = [Write, dice => new Deploy(dice.Node(), Release.PlainIsIndexed)] },
