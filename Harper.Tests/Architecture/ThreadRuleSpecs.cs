@@ -14,7 +14,7 @@ public sealed class ThreadRuleSpecs
 {
     private static readonly string[] Waits = ["Wait", "WaitOne", "WaitAll", "WaitAny", "WaitForPendingFinalizers", "Sleep", "SpinUntil", "RunSynchronously"];
 
-    [Fact]
+    [Fact, Slow]
     public void The_classes_that_block_should_be_those_that_the_table_of_threads_names()
     {
         var named = File.ReadLines(Path.Combine(Repository.Root, "ARCHITECTURE.md"))

@@ -21,7 +21,7 @@ public sealed partial class WriteShapeSpecs
             .Select(file => MetadataReference.CreateFromFile(file)),
     ];
 
-    [Fact]
+    [Fact, Slow]
     public void Of_the_code_that_knows_the_cases_of_a_write_only_one_class_should_read_words() => Assert.Equal(
         ["EarlierAnswers.cs"],
         from file in Repository.ServerSources()

@@ -9,6 +9,7 @@ namespace Harper.Tests.Certificates;
 /// A node that listens plainly and with TLS, between one that knows no TLS and one that speaks nothing else (R-CFG-18, R-IP-06), and serial numbers that a route of the file takes back
 /// (R-CFG-32, R-REV-03, 05).
 /// </summary>
+[Slow]
 public sealed class BothPortsSpecs : IAsyncDisposable
 {
     private const string Both = "127.0.46.1";

@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Harper.Client;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Client;
 
 [Collection(nameof(ClientNode))]
+[Slow]
 public sealed class ClientTraceSpecs(ClientNode node)
 {
     [Theory, InlineData(Way.Network), InlineData(Way.InProcess)]

@@ -12,6 +12,7 @@ namespace Harper.Tests.Cluster;
 /// Proves that a member which announces databases without end does no harm: a limited number is made here, and the node goes on. An operator can still make one
 /// more.
 /// </summary>
+[Slow]
 public sealed class AnnouncedDatabasesSpecs : ScriptedPeerSpecBase
 {
     private const string Liar = "127.0.0.37", Node = "127.0.0.38";

@@ -8,6 +8,7 @@ namespace Harper.Tests.Cluster;
 /// <summary>
 /// Proves rules 12 and 20 between three nodes and more: what a node lacks because it took fewer tables is not lost to those that copy from it, or stream by way of it.
 /// </summary>
+[Slow]
 public sealed class CoveredOriginSpecs : ClusterSpecBase
 {
     private static readonly object[] All = [new { database = "data" }, new { database = "system" }];

@@ -10,6 +10,7 @@ namespace Harper.Tests.Cluster;
 /// Proves that a member which fills the node records with junk, under any names, does no harm: the records gossip, and the others go on replicating.
 /// </summary>
 [Collection<Alone>]
+[Slow]
 public sealed class JunkNodesSpecs : IAsyncDisposable
 {
     private const string A = "127.0.0.34", B = "127.0.0.35", C = "127.0.0.36";

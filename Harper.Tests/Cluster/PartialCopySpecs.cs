@@ -9,6 +9,7 @@ namespace Harper.Tests.Cluster;
 /// Proves rules 20 and 21 between whole nodes over a network in memory: a copy of nothing but added tables that is cut, by the end of the one who gives it or of the one who takes
 /// it, begins again and brings all of them, and what flowed before goes on from where it stood.
 /// </summary>
+[Slow]
 public sealed class PartialCopySpecs : ClusterSpecBase
 {
     private const int Rows = 12_000;

@@ -14,6 +14,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves that those who read the log are not misled by changes of a peer that can be read before their sync.</summary>
+[Slow]
 public sealed class ShownChangeSpecs : ClusterSpecBase
 {
     private const int Changes = 200;

@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Components;
 
 /// <summary>A component has all the files that its author packed or committed, as they were, or it is refused.</summary>
+[Slow]
 public sealed class WholePackageSpecs(OneNode fixture) : IClassFixture<OneNode>
 {
     private readonly ComponentNode _node = fixture.Node;

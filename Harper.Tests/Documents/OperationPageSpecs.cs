@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Documents;
 
 /// <summary>docs/reference/operations.md names every operation for users, and its examples run as they stand.</summary>
+[Slow]
 public sealed partial class OperationPageSpecs
 {
     private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "operations.md"));

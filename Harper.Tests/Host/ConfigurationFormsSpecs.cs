@@ -278,7 +278,7 @@ public sealed class ConfigurationFormsSpecs : IDisposable
     }
 
     /// <summary>Every key in every form: no form ends in an exception, and what is refused is refused with the key and its line.</summary>
-    [Fact]
+    [Fact, Slow]
     [Sampled]
     public void Every_key_should_be_understood_or_refused_in_every_form()
     {

@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Operations;
 
 /// <summary>Proves that conditions which would be code elsewhere are only text here, and that none of them keeps a thread busy for long.</summary>
+[Slow]
 public sealed class ConditionAttackSpecs : IAsyncLifetime
 {
     private static readonly string[] Injections =

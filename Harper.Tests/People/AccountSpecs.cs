@@ -119,7 +119,7 @@ public sealed class AccountSpecs(TeamCluster cluster)
         await A.CallAsync(new { operation = "set_person_password", name = Name, password = "quentin rows a green boat" });
     }
 
-    [Fact]
+    [Fact, Slow]
     public async Task An_upgraded_installation_should_keep_its_rules_until_configured_and_its_passwords_afterwards()
     {
         await using var node = await new LocalNode($"{Loopback.TakePrefix()}.2", ("AUTHENTICATION_SIGNUP_ROLE", "guest")).StartAndWaitAsync();

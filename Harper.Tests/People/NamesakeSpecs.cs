@@ -5,6 +5,7 @@ namespace Harper.Tests.People;
 
 /// <summary>Two people who have taken one name in clusters that knew nothing of each other.</summary>
 [Collection(nameof(TeamCluster))]
+[Slow]
 public sealed class NamesakeSpecs(TeamCluster http)
 {
     [Fact]

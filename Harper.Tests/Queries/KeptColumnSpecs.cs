@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.Queries;
 
 /// <summary>Proves that scans in blocks give what their snapshot holds, whatever other scans have left in memory.</summary>
+[Slow]
 public sealed class KeptColumnSpecs : IDisposable
 {
     private const int Rows = 5000;

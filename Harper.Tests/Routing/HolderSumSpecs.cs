@@ -18,6 +18,7 @@ namespace Harper.Tests.Routing;
 
 /// <summary>What holders add up has each record once, also one that lies in two places, and a session learns what it has shown.</summary>
 [Collection(typeof(Alone))]
+[Slow]
 public sealed class HolderSumSpecs : IAsyncLifetime, IThresholdTrial
 {
     private const int Dogs = 20;

@@ -10,6 +10,7 @@ using Xunit;
 
 namespace Harper.Tests.Routing;
 
+[Slow]
 public sealed class RowUnionSpecs
 {
     private static readonly int Histories = LongRun.Scale(3000, 500_000);

@@ -13,6 +13,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>Four nodes, of which the first and the third are in the north, and the others in the south. Each spec has tables of its own.</summary>
+[Slow]
 public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictSpecs.Nodes>
 {
     private static readonly object ByRegion = new

@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>A request waits while the nodes have yet to hear of a table or of each other, but not for a replica that is away.</summary>
+[Slow]
 public sealed class YoungTableSpecs
 {
     private static readonly object Count = new { operation = "sql", sql = "SELECT COUNT(*) AS n FROM data.dog" };

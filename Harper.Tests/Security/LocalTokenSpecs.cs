@@ -3,6 +3,7 @@ using Xunit;
 
 namespace Harper.Tests.Security;
 
+[Slow]
 public sealed class LocalTokenSpecs
 {
     [Fact]

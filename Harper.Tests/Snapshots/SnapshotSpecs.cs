@@ -85,7 +85,7 @@ public sealed class SnapshotSpecs : IDisposable
         Assert.Single(Receiver.Log());
     }
 
-    [Theory]
+    [Theory, Slow]
     [InlineData("unreplicated", false)]
     [InlineData("filtered", true)]
     [InlineData("dropped", false)]

@@ -8,6 +8,7 @@ namespace Harper.Tests.Sql;
 /// <summary>Takes small tables through the plans of large ones: blocks, filters of keys, sub-selects as joins, files and the second core.</summary>
 [Collection(typeof(Alone))]
 [Sampled]
+[Slow]
 public sealed class LargePlanSpecs : IDisposable
 {
     private static readonly string[][] Values =

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Operations;
 using Harper.Core.Permissions;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Sql;
@@ -166,7 +167,7 @@ public sealed class SqlStatementSpecs : IAsyncLifetime
         Assert.Equal("4", await _sql.RunAsync("SELECT COUNT(*) FROM dog", caller: reader));
     }
 
-    [Fact]
+    [Fact, Slow]
     public async Task No_mixture_of_words_and_values_should_fail_the_node()
     {
         string[] values = ["id", "name", "tags", "o", "born", "NULL", "TRUE", "-1", "0", "1e300", "''", "'('", "'days'", "'[1,2]'", "99999999999999999999", Square, "{coordinates:1}", "@[]", "{}"];

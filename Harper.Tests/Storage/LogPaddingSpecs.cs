@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Storage;
 
 /// <summary>Zeros that stand ahead of the writes in a write-ahead log lose nothing and hide nothing: after a kill, a stop, a backup or damage.</summary>
+[Slow]
 public sealed class LogPaddingSpecs : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -1,4 +1,5 @@
 using Harper.Tests.Components;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Writing;
@@ -91,7 +92,7 @@ public sealed class WholeWriteSpecs(WritingNode node)
         Assert.Equal("\"new\"", await node.ReadAsync("/Note/own.text"));
     }
 
-    [Fact]
+    [Fact, Slow]
     public async Task A_class_in_CSharp_that_cannot_see_conditions_should_refuse_them()
     {
         await node.Node.DoAsync(Application.InCSharp("""

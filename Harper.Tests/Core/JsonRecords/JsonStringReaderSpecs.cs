@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using CsCheck;
 using Harper.Core.Json;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Core.JsonRecords;
@@ -17,7 +18,7 @@ public sealed class JsonStringReaderSpecs
     [InlineData("\"\\u00e9\\uD83D\\uDE00 é😀\"")]
     public void Escapes_should_mean_what_json_says(string json) => Assert.Equal(JsonSerializer.Deserialize<string>(json), Read(json));
 
-    [Fact]
+    [Fact, Slow]
     public void Any_text_should_come_out_whole_whatever_its_length_and_wherever_a_block_ends() =>
         Gen.Select(Gen.Int[0, 6].Array[0, 60], Gen.Int[0, 4000], Gen.Bool).Sample((letters, times, relaxed) =>
         {
