@@ -74,8 +74,10 @@ internal static class UnsupportedFields
 
     private sealed record Rule(string[] Operations, string[] Fields, string Remedy)
     {
+        private readonly HashSet<string> _names = new(Fields.Select(Letters), StringComparer.OrdinalIgnoreCase);
+
         /// <summary>dry_run, dryRun, dry-run and dryrun are one name.</summary>
-        public bool Names(string field) => Fields.Select(Letters).Contains(Letters(field), StringComparer.OrdinalIgnoreCase);
+        public bool Names(string field) => _names.Contains(Letters(field));
 
         private static string Letters(string field) => string.Concat(field.Split('_', '-'));
     }
