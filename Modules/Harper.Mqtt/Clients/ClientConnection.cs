@@ -48,9 +48,11 @@ internal static class ClientConnection
             var output = new PacketOutput(writer, input.Version);
             var logIn = await LogInAsync(connect, identify).ConfigureAwait(false);
             var (session, isAssigned) = (await SessionOfAsync(broker, connect, logIn, output.IsFive).ConfigureAwait(false), connect.ClientId.Length == 0);
+            var welcome = Welcome(broker.Limits, connect, session, output.IsFive);
+            if (!Fits(connect, welcome)) throw new MqttFault(MqttReason.PacketTooLarge, "The client's Maximum Packet Size is too small for the CONNACK");
             await broker.StartAsync().ConfigureAwait(false);
-            (keeper, var isResumed) = await SessionOpening.OpenAsync(broker, session, logIn.Caller, isAssigned).ConfigureAwait(false);
-            output.Add(Welcome(broker.Limits, connect, session, isResumed, output.IsFive));
+            (keeper, welcome.IsSessionPresent) = await SessionOpening.OpenAsync(broker, session, logIn.Caller, isAssigned).ConfigureAwait(false);
+            output.Add(welcome);
             var conversation = new Conversation(broker, logIn, keeper, connect, input, output);
             broker.Adopt(conversation);
             return (conversation, keeper, output);
@@ -62,7 +64,7 @@ internal static class ClientConnection
         catch (Exception failure)
         {
             if (keeper is not null) _ = keeper.LeaveAsync(new Farewell(keeper.Presence.Session! with { Will = null }, null, []));
-            await RefuseAsync(broker, connect?.ClientId, broker.FaultOf(failure), input.Version, writer).ConfigureAwait(false);
+            await RefuseAsync(broker, connect, broker.FaultOf(failure), input.Version, writer).ConfigureAwait(false);
             return null;
         }
     }
@@ -127,10 +129,10 @@ internal static class ClientConnection
     };
 
     /// <summary>Also sets the keep-alive of the CONNECT to the one that holds.</summary>
-    private static MqttConnAckPacket Welcome(MqttLimits limits, MqttConnectPacket connect, StoredSession session, bool isResumed, bool isFive)
+    private static MqttConnAckPacket Welcome(MqttLimits limits, MqttConnectPacket connect, StoredSession session, bool isFive)
     {
         var welcome = Answer(MqttReason.Success);
-        (welcome.IsSessionPresent, welcome.MaximumPacketSize) = (isResumed, (uint)limits.PacketBytes);
+        welcome.MaximumPacketSize = (uint)limits.PacketBytes;
         (welcome.ReceiveMaximum, welcome.TopicAliasMaximum) = (MqttLimits.InFlight, MqttLimits.Aliases);
         if (connect.ClientId.Length == 0) welcome.AssignedClientIdentifier = session.Client;
         if (session.ExpirySeconds != connect.SessionExpiryInterval) welcome.SessionExpiryInterval = session.ExpirySeconds;
@@ -149,8 +151,12 @@ internal static class ClientConnection
         WildcardSubscriptionAvailable = true,
     };
 
-    private static Task RefuseAsync(MqttBroker broker, string? client, MqttFault fault, MqttProtocolVersion version, PipeWriter writer)
+    private static bool Fits(MqttConnectPacket? connect, MqttConnAckPacket answer) =>
+        connect is not { MaximumPacketSize: > 0 } || PacketCodec.Head(MqttProtocolVersion.V500, answer).Length <= connect.MaximumPacketSize;
+
+    private static Task RefuseAsync(MqttBroker broker, MqttConnectPacket? connect, MqttFault fault, MqttProtocolVersion version, PipeWriter writer)
     {
+        var client = connect?.ClientId;
         broker.Refused(client?[..Math.Min(client.Length, MqttLimits.ClientIdBytes)] ?? "", fault);
 
         // Before MQTT 5, a CONNECT that breaks the standard gets no answer.
@@ -158,7 +164,8 @@ internal static class ClientConnection
         var output = new PacketOutput(writer, version == MqttProtocolVersion.Unknown ? MqttProtocolVersion.V311 : version);
         var answer = Answer(fault.Reason);
         (answer.ReturnCode, answer.ReasonString) = ((MqttConnectReturnCode)fault.OldConnectCode, fault.Message[..Math.Min(fault.Message.Length, 250)]);
-        output.Add(answer);
+        if (!Fits(connect, answer)) answer.ReasonString = null;
+        if (Fits(connect, answer)) output.Add(answer);
         return output.EndAsync(CloseDeadline);
     }
 }

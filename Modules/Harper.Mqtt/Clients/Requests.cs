@@ -9,9 +9,10 @@ internal sealed class Requests(
     MqttBroker broker, StoredSession session, MqttConnectPacket connect, Publishes publishes, Subscriptions subscriptions, Backlogs backlogs,
     PacketOutput output)
 {
-    private const int ReasonChars = 250;
+    private const int ReasonChars = 250, AcknowledgementHeaderBytes = 6;
 
     private readonly bool _takesReasons = connect.MaximumPacketSize is 0 or > 4 * ReasonChars + 2048;
+    private readonly uint _maximumPacketSize = connect.MaximumPacketSize;
     private readonly bool _asksForReasons = connect.RequestProblemInformation;
     private readonly (string Client, uint Expiry) _session = (session.Client, session.ExpirySeconds);
     private Dictionary<ushort, string>? _aliases;
@@ -95,6 +96,7 @@ internal sealed class Requests(
     /// <exception cref="MqttFault">The packet breaks the standard.</exception>
     public void Subscribe(MqttSubscribePacket packet)
     {
+        RequireRoomForAcknowledgement(packet.TopicFilters.Count);
         var answer = new MqttSubAckPacket { PacketIdentifier = packet.PacketIdentifier, ReasonCodes = [] };
         foreach (var filter in packet.TopicFilters)
         {
@@ -125,6 +127,7 @@ internal sealed class Requests(
 
     public void Unsubscribe(MqttUnsubscribePacket packet)
     {
+        RequireRoomForAcknowledgement(packet.TopicFilters.Count);
         var answer = new MqttUnsubAckPacket { PacketIdentifier = packet.PacketIdentifier, ReasonCodes = [] };
         foreach (var filter in packet.TopicFilters)
         {
@@ -134,5 +137,12 @@ internal sealed class Requests(
             MustBeStored |= ended is not null;
         }
         output.Add(answer);
+    }
+
+    /// <summary>A SUBACK or UNSUBACK has one byte for each filter, and cannot be split.</summary>
+    private void RequireRoomForAcknowledgement(int filters)
+    {
+        if (_maximumPacketSize == 0 || AcknowledgementHeaderBytes + filters <= _maximumPacketSize) return;
+        throw new MqttFault(MqttReason.PacketTooLarge, "The acknowledgement would exceed the client's Maximum Packet Size: send fewer filters at once");
     }
 }
