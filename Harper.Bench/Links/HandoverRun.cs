@@ -15,10 +15,8 @@ internal sealed class HandoverRun(RegionRun cluster, Pgbench pgbench, string fol
 
     public void Prepare()
     {
-        using var client = new BenchClient(cluster.Leader.Operations);
-        client.Run("""{"operation":"set_preferred_leaders","nodes":[]}""");
         pgbench.Fill(new Targets([cluster.Leader]), scale: 1);
-        LongestMs(cluster.Nodes, seconds: 10, () => { });
+        Measure(cluster.Nodes, seconds: 10, () => { });
     }
 
     public static void TransferTo(BenchNode node)
@@ -28,39 +26,49 @@ internal sealed class HandoverRun(RegionRun cluster, Pgbench pgbench, string fol
         Wait.Until($"{node.Name} leads", Deadline, () => client.Try(request).Status == 200, pauseMs: 200);
     }
 
-    /// <summary>How long a node has to do all the work until it leads.</summary>
-    public static TimeSpan Attract(BenchNode node)
+    /// <summary>Runs an event while each of some nodes has a pgbench client, and the first also an HTTP writer and an open transaction.</summary>
+    /// <returns>The longest transaction of pgbench, and the longest write over HTTP.</returns>
+    public (double SqlMs, double HttpMs) Measure(IReadOnlyList<BenchNode> nodes, int seconds, Action cause)
     {
-        using var client = new RegionRun.Client(node);
-        var began = Stopwatch.GetTimestamp();
-        Wait.Until($"{node.Name} leads", Deadline, WorkAndCheck, pauseMs: 10);
-        return Stopwatch.GetElapsedTime(began);
-
-        bool WorkAndCheck()
-        {
-            client.Sql("UPDATE product SET price = 5 WHERE id = 1");
-            var status = client.Http.Run("""{"operation":"cluster_status"}""");
-            return status.GetProperty("consensus").GetProperty("leader").GetString() == node.Address;
-        }
-    }
-
-    /// <summary>The longest transaction of one client on each of some nodes, around an event.</summary>
-    public double LongestMs(IReadOnlyList<BenchNode> nodes, int seconds, Action cause)
-    {
+        using RegionRun.Client holder = new(nodes[0]), rival = new(nodes[^1]);
+        holder.Sql("BEGIN; UPDATE customer SET balance = balance + 1 WHERE id = 1");
         var logs = Directory.CreateDirectory(Path.Combine(folder, $"logs-{_transactions}")).FullName;
         var targets = new Targets(nodes);
         string[] options = ["--log", $"--log-prefix={logs}/client"];
-        var running = Task.Run(() => pgbench.Measure(targets, options, nodes.Count, seconds));
+        var running = StartThread(() => pgbench.Measure(targets, options, nodes.Count, seconds));
+        var writing = StartThread(() => LongestWriteMs(holder, until: running));
         Thread.Sleep(Margin);
         cause();
         if (running.IsCompletedSuccessfully) throw new BenchFailure("pgbench has ended before the event that it should measure");
         running.GetAwaiter().GetResult();
+        var httpMs = writing.GetAwaiter().GetResult();
+        if (rival.Sql("SELECT id FROM customer WHERE id = 1 FOR UPDATE SKIP LOCKED") is not null)
+            throw new BenchFailure("an open transaction has lost its lock");
+        holder.Sql("COMMIT");
 
         var microseconds = Directory.GetFiles(logs).SelectMany(File.ReadLines)
             .Select(line => long.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture)).ToList();
         _transactions += microseconds.Count;
         foreach (var node in nodes) Check(new Targets([node]));
-        return microseconds.Max() / 1000.0;
+        return (microseconds.Max() / 1000.0, httpMs);
+    }
+
+    /// <summary>The relays need the thread pool, so nothing may block it.</summary>
+    private static Task<T> StartThread<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static double LongestWriteMs(RegionRun.Client client, Task until)
+    {
+        var longest = 0.0;
+        for (var price = 0; !until.IsCompleted; price++)
+        {
+            var began = Stopwatch.GetTimestamp();
+            client.Update("product", 1, $"\"price\":{price}");
+            longest = Math.Max(longest, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+            Thread.Sleep(20);
+        }
+
+        return longest;
     }
 
     private void Check(Targets node)
