@@ -16,6 +16,9 @@ internal sealed record ComponentLoad(string Name, string Folder, string? Before)
     /// <summary>A folder may be empty while its author begins. An empty deployment is a mistake, and would replace what works.</summary>
     public bool MayBeEmpty { get; init; } = true;
 
+    /// <summary>A client has deployed the version on this node, so no other node runs it yet.</summary>
+    public bool IsFromClient { get; init; }
+
     /// <summary>The <c>node_modules</c> that the copy links to; null: it has its own.</summary>
     public string? LinkedModules { get; init; }
 
@@ -40,6 +43,7 @@ internal sealed class ComponentLoader(
             throw OperationError.Bad(string.Join(" ", [$"{load.Name} did not load any modules, resources, or files, is this a valid component?", .. manifest.Warnings]));
         if (load.IsConfined && manifest.Files(ComponentManifest.DotNet).Length > 0) throw PeerTrust.Refusal("Code for .NET, which runs with all rights of the node,");
         if (!load.MayBeEmpty) tables.RefuseUnkeptRules(load.Name, loaded.Tables);
+        if (load.IsFromClient) await tables.RequireNodesForLeasesAsync(loaded.Tables, cancellation).ConfigureAwait(false);
         var files = ComponentRecords.Read(manifest);
         var undo = tables.AsTheyAre(loaded.Tables);
         var renaming = loaded.Tables.Where(tables.Renames).ToList();

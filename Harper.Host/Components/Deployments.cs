@@ -108,7 +108,7 @@ internal sealed class Deployments(
         };
         try
         {
-            var load = LoadOf(name, state) with { MayBeEmpty = false, IsLoadedElsewhere = isLoadedElsewhere };
+            var load = LoadOf(name, state) with { MayBeEmpty = false, IsFromClient = !change.IsFromPeer, IsLoadedElsewhere = isLoadedElsewhere };
             await package.InstallAsync(installCommand, load.IsConfined, cancellation).ConfigureAwait(false);
             await RunCopyAsync(load, FileTree.Of(package.Folder), state, archive, cancellation).ConfigureAwait(false);
         }

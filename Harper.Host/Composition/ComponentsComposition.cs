@@ -58,7 +58,8 @@ internal sealed class ComponentsComposition : IAsyncDisposable
             WithoutRenames = () => data.PeersWithoutRenames,
         };
         node.Cluster.AddAlarms(schemas.Alarms);
-        var tables = new ComponentTables(databases, schemas) { WithoutRules = () => data.Spread.Peers.WithoutRules() };
+        var leases = data.Writes.Agreed!.LeaseOptIn;
+        var tables = new ComponentTables(databases, schemas, leases) { WithoutRules = () => data.Spread.Peers.WithoutRules() };
         node.Cluster.AddAlarms(tables.Alarms);
         var trust = new PeerTrust(config.Get<string>(ConfigCatalogue.DeploymentFromPeers)!);
         Resources = new ResourceDirectory(databases);
@@ -85,7 +86,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var history = new DeploymentHistory(Path.Combine(config.RootPath, "deployments", ".history"), config.Get<long>(ConfigCatalogue.KeptPayloadSize), time, _log);
         Families =
         [
-            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls, history, node.Cluster.Missed),
+            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls, history, node.Cluster.Missed, leases),
             new HistoryOperations(history, trust),
             new ComponentFileOperations(_deployments, _store, trust),
             new ComponentStatus(_deployments, others),

@@ -36,6 +36,9 @@ public sealed record OperationAnswer(int Status, Action<Utf8JsonWriter> Write)
     /// <summary>What <c>replicated</c> sends to the other nodes; null: the fields of the call.</summary>
     internal OperationFields? ForPeers { get; init; }
 
+    /// <summary>Runs when the other nodes have answered, if <c>replicated</c> was sent. Its error replaces this answer.</summary>
+    internal Func<Task>? AfterForwarding { get; init; }
+
     /// <summary>
     /// Writes the body, however it is made. The carrier passes a writer over the response's stream. If this throws before the writer has committed a byte, the
     /// carrier may still answer with an error. Otherwise it cuts the connection, so that no client takes half an answer for a whole one.

@@ -101,9 +101,11 @@ public sealed partial class OperationDispatcher(
                 call = call with { Caller = await Reads.PrepareAsync(caller, mode, Tables?.ReadBy(entry.Name, fields), deadline.Token).ConfigureAwait(false) };
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);
             if (origin == CallOrigin.Socket || forwarding is null) return answer;
-            return entry.Forwardable && fields.Flag("replicated")
+            var combined = entry.Forwardable && fields.Flag("replicated")
                 ? await ForwardAsync(answer, call, forwarding, deadline.Token).ConfigureAwait(false)
                 : await LocalChange.MarkAsync(answer, call, forwarding, cancellation).ConfigureAwait(false);
+            if (answer.AfterForwarding is { } check) await check().ConfigureAwait(false);
+            return combined;
         }
         catch (OperationError error) when (log.IsEnabled(LogLevel.Information) && Catalog.Has(operation) && ForLog(fields) != fields)
         {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Harper.Actors.Agreement;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
@@ -21,7 +22,7 @@ namespace Harper.Host.Components.Operations;
 /// <param name="stage">Makes a place for the files of a deployment, given how long each program may take.</param>
 internal sealed class DeployOperations(
     Deployments deployments, ComponentStore store, Func<TimeSpan, StagedPackage> stage, PeerTrust trust, OtherNodes others, IDatabaseDirectory databases, RollingRestart rolls,
-    DeploymentHistory history, MissedChanges missed) : IOperationFamily
+    DeploymentHistory history, MissedChanges missed, ReadLeaseOptIn leases) : IOperationFamily
 {
     private const int UsualInstallMs = 300_000;
 
@@ -40,6 +41,7 @@ internal sealed class DeployOperations(
     {
         var check = new FieldCheck(call.Fields);
         var needsAll = check.Flag("ignore_replication_errors") == false;
+        var leasedBefore = leases.LeasedTables();
         Answer answer;
         try
         {
@@ -50,6 +52,7 @@ internal sealed class DeployOperations(
             return new Answer($"Nothing was done here: {refusal.Message}") { Skipped = true };
         }
 
+        if (call.Caller.Node is null) await leases.ConfirmSinceAsync(leasedBefore, cancellation).ConfigureAwait(false);
         string[] failed = [.. (answer.Replicated ?? []).Where(peer => $"{peer["status"]}" == DeploymentRecord.Failed).Select(peer => $"{peer["node"]} ({peer["reason"]})")];
         return needsAll && failed is not []
             ? throw new OperationError(500, $"Deployment {answer.DeploymentId} runs on this node, but not on {string.Join(", ", failed)}. Deploy again when that is mended")

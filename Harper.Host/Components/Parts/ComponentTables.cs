@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Text.Json;
+using Harper.Actors.Agreement;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Schema;
 using Harper.Core.Identity;
@@ -15,7 +16,7 @@ namespace Harper.Host.Components.Parts;
 /// Applies the tables of a version in steps, so that the version before it is not disturbed by one that fails: new tables first, changes of existing ones once
 /// the code has loaded, and paths only when the classes that guard them answer.
 /// </summary>
-internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSchemas schemas)
+internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSchemas schemas, ReadLeaseOptIn leases)
 {
     /// <exception cref="OperationError">400: a file cannot be read.</exception>
     public static List<DeclaredTable> Declared(ComponentManifest manifest)
@@ -84,6 +85,12 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
                 throw OperationError.Bad(why);
         }
     }
+
+    /// <summary>Refuses a deployment that turns read leases on while a member could not follow.</summary>
+    public Task RequireNodesForLeasesAsync(IEnumerable<DeclaredTable> tables, CancellationToken cancellation) =>
+        tables.Any(table => ReadLeaseOption.OptsIn(table.Spec, databases.Find(table.Database)?.Engine.Catalog))
+            ? leases.RequireAllNodesAsync(cancellation)
+            : Task.CompletedTask;
 
     /// <summary>A member that knows no rules may have come by a route, or have been away at the deployment.</summary>
     public IEnumerable<string> Alarms() =>

@@ -98,7 +98,10 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         var table = arguments.Table;
         if (database.Engine.Catalog.Find(table.Name) is not null)
             throw OperationError.Bad($"Table '{table.Name}' already exists in '{arguments.Database}'");
+        var optIn = ReadLeaseOption.OptsIn(table, database.Engine.Catalog) ? Data?.Writes.Agreed?.LeaseOptIn : null;
+        if (optIn is not null) await optIn.RequireAllNodesAsync(CancellationToken.None).ConfigureAwait(false);
         await EditAsync(database, new SchemaEdit.CreateTable(table)).ConfigureAwait(false);
+        if (optIn is not null) await optIn.ConfirmAsync(database.Name, [table.Name], CancellationToken.None).ConfigureAwait(false);
         return OperationAnswer.Message($"table '{arguments.Database}.{table.Name}' successfully created.");
     }
 

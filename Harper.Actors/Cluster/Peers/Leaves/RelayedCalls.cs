@@ -26,7 +26,7 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
     /// <summary>Beside the operations that <c>replicated: true</c> sends on as they are.</summary>
     private static readonly FrozenSet<string> Passing = FrozenSet.Create(
         StringComparer.Ordinal, "cluster_overview", "cluster_network", "component_status", "get_components", "deploy_component", "drop_component", "restart",
-        "restart_service", "restart_status", "get_job", "get_analytics", "offer_accounts", "request_outcome", "device_round");
+        "restart_service", "restart_status", "get_job", "get_analytics", "offer_accounts", "request_outcome", "device_round", "confirm_read_leases");
 
     /// <summary>Null: the node at this address is called directly.</summary>
     public PeerPlan? FarAt(Uri url) => HubTransport.PlanOf(view.Current.Plan, PeerAddress.NameOf(url), url) is { IsFar: true } far ? far : null;

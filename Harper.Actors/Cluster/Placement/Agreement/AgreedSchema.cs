@@ -41,6 +41,9 @@ internal static class AgreedSchema
             throw OperationError.Bad("Read leases need version 0.4.0 on every node: upgrade the other nodes, or turn read_leases off");
     }
 
+    public static bool OptsInToReadLeases(this Proposal proposal, DatabaseCatalog? before) =>
+        SchemaRow.Leading(proposal.Request.Writes).Any(row => ReadLeaseOption.OptsIn(row.Declaration, before));
+
     /// <summary>Carries out those of the drops that this node has not yet. Returns why the writer has refused; null: it has not.</summary>
     public static async ValueTask<string?> EndTablesAsync(this IDatabaseHandle database, ImmutableArray<TableDrop> drops)
     {

@@ -40,6 +40,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     public ReadLeases Leases => actors.Leases!;
 
+    public ReadLeaseOptIn LeaseOptIn => field ??= new(this);
+
     /// <inheritdoc cref="TablesMachine.LockWaiters"/>
     public int LockWaiters => actors.Machine?.LockWaiters ?? 0;
 
@@ -179,8 +181,18 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         if (database.RefusesWrites is { } full) return new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{database.Name}' takes no writes: {full}");
         if (split is { WritesHere: false, Here: { } checks } && await database.CommitAsync(checks).ConfigureAwait(false) is CommitResult.Rejected unmet)
             return unmet;
+
+        // The catalog of a repeat may already show its first attempt.
+        var before = proposal.Request.Name is { IsInDoubt: true } ? null : catalog;
+        var optsIn = proposal.ChangesSchema && proposal.OptsInToReadLeases(before);
+        if (optsIn && before is not null) await LeaseOptIn.RequireAllNodesAsync(cancellation).ConfigureAwait(false);
         var result = await AskAsync(database, proposal, cancellation).ConfigureAwait(false);
-        return split.WritesHere && result is CommitResult.Written ? await database.CommitAsync(split.Here!).ConfigureAwait(false) : result;
+        if (result is not CommitResult.Written) return result;
+        if (split.WritesHere) result = await database.CommitAsync(split.Here!).ConfigureAwait(false);
+        if (!optsIn) return result;
+        var added = ReadLeaseOption.TablesOf(database.Engine.Catalog).Except(before is null ? [] : ReadLeaseOption.TablesOf(before));
+        await LeaseOptIn.ConfirmAsync(database.Name, added, cancellation).ConfigureAwait(false);
+        return result;
     }
 
     private async Task<CommitResult> AskAsync(IDatabaseHandle database, Proposal proposal, CancellationToken cancellation)

@@ -24,6 +24,18 @@ internal static class ReadLeaseOption
     /// <summary>The table's own setting, or null if it follows its database.</summary>
     public static bool? Of(TableDefinition table) => table.Declaration is { } declared ? declared.ReadLeases : In(table.NestedTypes);
 
+    /// <summary>Whether a declaration turns leases on. A new table that only follows its database does not.</summary>
+    /// <param name="before">Null if the earlier settings are unknown.</param>
+    public static bool OptsIn(Declaration? declaration, DatabaseCatalog? before) => declaration switch
+    {
+        DatabaseDeclaration database => database.ReadLeases == true && before?.Schema.Database.ReadLeases != true,
+        TableDeclaration table => !HiddenTables.IsStage(table.Name) && OptsIn(new TableName(table.Name), table.ReadLeases, before),
+        _ => false,
+    };
+
+    /// <summary>The same for a table of a schema file or an operation.</summary>
+    public static bool OptsIn(TableSpec table, DatabaseCatalog? before) => OptsIn(table.Name, In(table.NestedTypes), before);
+
     /// <summary>The text for <see cref="TableDefinition.NestedTypes"/> with this setting.</summary>
     public static string? AddTo(string? nestedTypes, bool? setting)
     {
@@ -35,6 +47,12 @@ internal static class ReadLeaseOption
     }
 
     public static string NeedsConsistency(string table) => Exclusions.WordsOf(TableFeature.ReadLeases, table);
+
+    private static bool OptsIn(TableName name, bool? setting, DatabaseCatalog? before)
+    {
+        if (setting is { } isOn) return isOn && (before is null || !TablesOf(before).Contains(name));
+        return before?.Schema.Database.ReadLeases == true && before.Find(name) is { } table && Of(table) == false;
+    }
 
     private static bool? In(string? nestedTypes)
     {
