@@ -135,7 +135,7 @@ internal sealed class RegionRun : IDisposable
     internal sealed class Client(BenchNode node) : IDisposable
     {
         private readonly NpgsqlConnection _connection = new($"Host={node.Address};Port={Port};Database=data;Username={BenchNode.User};"
-            + $"Password={BenchNode.Password};Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable");
+            + $"Password={BenchNode.Password};Pooling=false;Timeout=120;Command Timeout=120;SSL Mode=Disable;GSS Encryption Mode=Disable");
 
         public BenchClient Http { get; } = new(node.Operations);
 
