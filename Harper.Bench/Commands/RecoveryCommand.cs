@@ -24,8 +24,10 @@ internal static class RecoveryCommand
 
     private static readonly Option<bool> Eventual = new("--eventual") { Description = "The new node copies an eventually consistent table" };
     private static readonly Option<bool> RowByRow = new("--row-by-row") { Description = "The new node takes no snapshot" };
+    private static readonly Option<bool> Keep = new("--keep") { Description = "Keeps the loaded source for the next run" };
+    private static readonly Option<bool> OursOnly = new("--ours-only") { Description = "Leaves out PostgreSQL" };
 
-    public static Command Create() => new("recovery", "Joining and catching up, beside PostgreSQL") { Size, Missed, Eventual, RowByRow };
+    public static Command Create() => new("recovery", "Joining and catching up, beside PostgreSQL") { Size, Missed, Eventual, RowByRow, Keep, OursOnly };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -37,8 +39,10 @@ internal static class RecoveryCommand
         if (rows > 0)
         {
             var (name, join) = ($"join, {rows:n0} rows", new JoinCost(folder, rows, parse.GetValue(Eventual)));
-            Print(name, "this system", folder, () => join.OfHarper(ours, usesSnapshots: !parse.GetValue(RowByRow)));
-            Print(name, $"pg_basebackup {postgres.Version}", folder, () => join.OfPostgres(postgres));
+            var loaded = $"{folder}-{rows}{(parse.GetValue(Eventual) ? "-eventual" : "")}";
+            Print(name, "this system", folder, () => join.OfHarper(ours, usesSnapshots: !parse.GetValue(RowByRow), loaded));
+            if (!parse.GetValue(Keep)) Directory.Delete(loaded, recursive: true);
+            if (!parse.GetValue(OursOnly)) Print(name, $"pg_basebackup {postgres.Version}", folder, () => join.OfPostgres(postgres));
         }
 
         if (requests > 0)
@@ -46,7 +50,8 @@ internal static class RecoveryCommand
             requests = Math.Max(requests, Connections);
             var name = $"start and catch up, {requests * Batch:n0} rows";
             Print(name, "this system", folder, () => CatchUp(new HarperContender(new BenchPair(ours, folder)), requests));
-            Print(name, $"PostgreSQL {postgres.Version}", folder, () => CatchUp(new PostgresPair(postgres, folder).Start(), requests));
+            if (!parse.GetValue(OursOnly))
+                Print(name, $"PostgreSQL {postgres.Version}", folder, () => CatchUp(new PostgresPair(postgres, folder).Start(), requests));
         }
 
         return 0;

@@ -15,13 +15,17 @@ internal sealed record RecoveryFigures(double Seconds, double CpuSeconds, string
 /// <param name="isEventual">The table is eventually consistent on this system.</param>
 internal sealed class JoinCost(string folder, long rows, bool isEventual)
 {
-    private const int Port = 5499, WritePauseMs = 20, PollMs = 200;
+    private const int Port = 5499, WritePauseMs = 20, PollMs = 200, BatchRows = 5000, WarmUpWrites = 500;
     private static readonly TimeSpan Deadline = TimeSpan.FromHours(2);
 
-    public RecoveryFigures OfHarper(SystemUnderTest system, bool usesSnapshots)
+    /// <param name="loaded">The folder of the loaded source. A copy of it is joined, so that later runs can use it again.</param>
+    public RecoveryFigures OfHarper(SystemUnderTest system, bool usesSnapshots, string loaded)
     {
+        using (var loading = new HarperTarget(system, loaded)) Load(loading);
+        Tool.Run("cp", "-aT", loaded, folder);
         using var source = new HarperTarget(system, folder);
-        using var sql = Load(source, isEventual ? " WITH (consistency = eventual)" : "");
+        using var sql = new ScaleConnection(source);
+        WarmUp(source, sql);
         using var joiner = new BenchNode(system, "joiner", "127.0.0.55", folder) { PostgresPort = Port, UsesSnapshots = usesSnapshots };
         joiner.Start();
         using var client = new BenchClient(joiner.Operations);
@@ -35,7 +39,7 @@ internal sealed class JoinCost(string folder, long rows, bool isEventual)
             Wait.Until("the new node has caught up", Deadline, () =>
             {
                 peak = Math.Max(peak, joiner.Usage.ResidentBytes);
-                return HasAllRows(client) && !IsCopying(client);
+                return CountAt(client) == rows && !IsCopying(client);
             }, PollMs);
         });
 
@@ -47,7 +51,10 @@ internal sealed class JoinCost(string folder, long rows, bool isEventual)
     public RecoveryFigures OfPostgres(SystemUnderTest system)
     {
         using var source = new PostgresTarget(system, folder);
-        using var sql = Load(source, "");
+        using var sql = new ScaleConnection(source);
+        CreateTable(sql, "");
+        sql.Execute($"INSERT INTO orders SELECT id, id % 10000, id % 9973, 'note ' || id FROM generate_series(0, {rows - 1}) id");
+        WarmUp(source, sql);
         var address = new NpgsqlConnectionStringBuilder(source.ConnectionString);
         var (program, copy) = (Path.Combine(Path.GetDirectoryName(system.Program)!, "pg_basebackup"), Path.Combine(folder, "copy"));
         return UnderWrites(sql, () => ProcessUsage.CpuSecondsWithChildren(source.ProcessId) + ProcessUsage.CpuSecondsOfEndedChildren(), () =>
@@ -68,19 +75,38 @@ internal sealed class JoinCost(string folder, long rows, bool isEventual)
         return (string)command.ExecuteScalar()!;
     }
 
-    private bool HasAllRows(BenchClient client) =>
-        client.Try("""{"operation":"describe_table","database":"data","table":"orders"}""") is (200, var body)
-        && JsonSerializer.Deserialize<JsonElement>(body).GetProperty("record_count").GetInt64() == rows;
+    private static long CountAt(BenchClient client) => client.Try("""{"operation":"describe_table","table":"orders"}""") is (200, var body)
+        ? JsonElement.Parse(body).GetProperty("record_count").GetInt64() : 0;
 
-    private ScaleConnection Load(IScaleTarget target, string options)
+    private static void CreateTable(ScaleConnection sql, string options)
     {
-        var sql = new ScaleConnection(target);
-        sql.Execute($"CREATE TABLE orders (id bigint PRIMARY KEY, customer int, cents int, note text){options}");
-        sql.Execute("CREATE INDEX ON orders (customer)");
-        sql.Insert("orders", 0, rows, id => $"{id % 10_000}, {id % 9973}, 'note {id}'");
-        sql.Execute("UPDATE orders SET customer = -1 WHERE id = 0");
+        sql.Execute($"CREATE TABLE IF NOT EXISTS orders (id bigint PRIMARY KEY, customer int, cents int, note text){options}");
+        sql.Execute("CREATE INDEX IF NOT EXISTS by_customer ON orders (customer)");
+    }
+
+    private static void WarmUp(IScaleTarget target, ScaleConnection sql)
+    {
+        for (var id = 0; id < WarmUpWrites; id++) sql.Execute($"UPDATE orders SET customer = -1 WHERE id = {id}");
         target.Maintain();
-        return sql;
+    }
+
+    private void Load(HarperTarget target)
+    {
+        using var client = new BenchClient(target.Node.Operations);
+        var present = CountAt(client);
+        if (present == rows) return;
+        using (var sql = new ScaleConnection(target)) CreateTable(sql, isEventual ? " WITH (consistency = eventual)" : "");
+        for (var first = present; first < rows; first += BatchRows)
+        {
+            var records = Enumerable.Sequence(first, Math.Min(first + BatchRows, rows) - 1, 1L)
+                .Select(id => new { id, customer = id % 10_000, cents = id % 9973, note = $"note {id}" });
+            var insert = JsonSerializer.Serialize(new { operation = "insert", table = "orders", records });
+
+            // An overloaded node can miss its deadline. A repeated insert skips the rows that exist.
+            Wait.Until("a batch is inserted", TimeSpan.FromMinutes(2), () => client.Try(insert).Status == 200, PollMs);
+        }
+
+        target.Maintain();
     }
 
     private RecoveryFigures UnderWrites(ScaleConnection sql, Func<double> cpuSeconds, Action join)

@@ -131,6 +131,9 @@ internal sealed class LargeTable(SystemUnderTest system, HarperTarget target, Sc
         var ids = Enumerable.Range(0, 1000).Select(_ => _random.NextInt64(_rows));
         var sample = JsonSerializer.Serialize(new { operation = "search_by_id", table = "reading", ids, get_attributes = (string[])["id", "value"] });
         if (client.Run(sample).GetRawText() != source.Run(sample).GetRawText()) throw new BenchFailure("the new node has other rows than its source");
+
+        // A kept source must have a quorum by itself.
+        source.Run(JsonSerializer.Serialize(new { operation = "remove_node", hostname = joining.Address }));
     }
 
     private void Print(string name, BenchNode node, TimeSpan elapsed, double cpuBefore) => Console.WriteLine(
