@@ -1,4 +1,6 @@
+using System.Text;
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -35,8 +37,13 @@ internal sealed record CopyFormat(string Kind, char Delimiter, string Null, bool
             (Find(name) ?? $"{usual}") is [< '\x80' and not ('\n' or '\r') and var letter] ? letter : throw PgError.NotServed($"this {name} of COPY");
     }
 
-    public string Line(IEnumerable<string?> fields) =>
-        string.Join(Delimiter, fields.Select(field => field is null ? Null : IsCsv ? Quoted(field) : Escaped(field))) + "\n";
+    /// <summary>Appends one field of a line in UTF-8.</summary>
+    public void WriteField(string? field, bool isFirst, ByteBuilder to)
+    {
+        if (!isFirst) to.Byte((byte)Delimiter);
+        var text = field is null ? Null : IsCsv ? Quoted(field) : Escaped(field);
+        to.Advance(Encoding.UTF8.GetBytes(text, to.GetSpan(Encoding.UTF8.GetByteCount(text))));
+    }
 
     private static (string Name, string Value) Option(PgTokens tokens, bool isEnclosed)
     {

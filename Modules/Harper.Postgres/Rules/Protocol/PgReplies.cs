@@ -98,8 +98,10 @@ internal sealed class PgReplies
     {
         var code = format.IsBinary ? (byte)1 : (byte)0;
         End(columns.Aggregate(Begin(isIn ? 'G' : 'H').Byte(code).UInt16((ushort)columns.Length), (to, _) => to.UInt16(code)));
-        if (!isIn && format.HasHeader)
-            End(Begin('d').Bytes(Encoding.UTF8.GetBytes((format with { QuotesAll = false }).Line(columns.Select(column => column.Name)))));
+        if (isIn || !format.HasHeader) return;
+        var (line, header) = (Begin('d'), format with { QuotesAll = false });
+        for (var place = 0; place < columns.Length; place++) header.WriteField(columns[place].Name, place == 0, line);
+        End(line.Byte((byte)'\n'));
     }
 
     /// <param name="row">Null: the data ends.</param>
@@ -109,9 +111,15 @@ internal sealed class PgReplies
         if (format.IsBinary && Begin('d').Bytes(isFirst ? CopyFormat.Signature : []) is var to)
             End(row is null ? to.UInt16(ushort.MaxValue) : Values(to, row, columns, PgMessage.Each([true], columns.Length), context));
         else if (row is not null)
-            End(Begin('d').Bytes(
-                Encoding.UTF8.GetBytes(format.Line(columns.Zip(row, (column, value) => value is null ? null : PgText.Of(value, column.Type, context))))));
+            End(Line(Begin('d'), row, columns, format, context));
         if (row is null) Bare('c');
+    }
+
+    private static ByteBuilder Line(ByteBuilder to, object?[] row, PgField[] columns, CopyFormat format, PgContext context)
+    {
+        for (var place = 0; place < columns.Length; place++)
+            format.WriteField(row[place] is { } value ? PgText.Of(value, columns[place].Type, context) : null, place == 0, to);
+        return to.Byte((byte)'\n');
     }
 
     private static ByteBuilder Values(ByteBuilder to, object?[] row, PgField[] columns, bool[] formats, PgContext context)
