@@ -16,6 +16,7 @@ internal sealed class VoterChanges(ConsensusParts parts)
 
     private readonly ConcurrentDictionary<NodeName, long> _retired = new();
     private readonly Dictionary<NodeName, long> _unknown = [];
+    private readonly Learners _learners = new(parts.Log);
 
     public void Forget() => _retired.Clear();
 
@@ -30,8 +31,10 @@ internal sealed class VoterChanges(ConsensusParts parts)
     public async Task<bool> FollowMembersAsync(RaftGroup raft, Leadership lead, Standing own, IReadOnlyList<Fellow> fellows)
     {
         var chosen = Choose([.. raft.Log.Voters.Select(voter => voter.Name)], own, fellows);
-        List<Voter> present =
-            [.. from fellow in fellows where fellow.Says?.Seat?.Group.Id == lead.Group select new Voter(fellow.Name, fellow.Says!.Seat!.Life)];
+        var seats = fellows.Where(fellow => fellow.Says?.Seat?.Group.Id == lead.Group)
+            .ToDictionary(fellow => new Voter(fellow.Name, fellow.Says!.Seat!.Life), fellow => fellow.Says!.Seat!);
+        var joining = seats.Where(seat => !IsOut(seat.Key.Name) && !raft.Log.Voters.Contains(seat.Key));
+        List<Voter> present = [.. seats.Keys.Except(_learners.CatchUp(raft, lead, joining))];
         using var deadline = new CancellationTokenSource(Deadline);
         try
         {

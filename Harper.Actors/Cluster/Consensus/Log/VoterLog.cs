@@ -216,6 +216,12 @@ internal sealed class VoterLog
         return ([new LogEntry(snapshot.Term, LogEntry.Snapshot, snapshot.Pack())], snapshot.Index);
     }
 
+    /// <summary>The size of the committed entries after an index, as far as they are in memory.</summary>
+    public long CommittedBytesAfter(long index)
+    {
+        lock (_lock) return Read(Math.Max(index, _base.Index) + 1, _committed, termOnly: false).Entries.Sum(entry => (long)entry.Bytes.Length);
+    }
+
     /// <summary>Waits for what is committed after an index: entries, or a snapshot in their place.</summary>
     public async ValueTask<(LogSnapshot? Snapshot, List<LogEntry> Entries)> CommittedAfterAsync(long applied, int most, CancellationToken cancellation)
     {

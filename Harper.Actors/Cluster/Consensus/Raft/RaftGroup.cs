@@ -177,6 +177,8 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
         }
     }
 
+    public RaftVoter MemberFor(Voter voter) => new(this, voter, () => _linkTo(voter.Name));
+
     /// <summary>Tells the library the voters that the log has.</summary>
     public async ValueTask LearnVotersAsync()
     {
@@ -188,7 +190,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
             var wanted = voters.IsEmpty ? Nobody : voters;
             foreach (var member in Members.Where(member => !wanted.Contains(member.Voter))) change.MarkAsRemoved(member);
             foreach (var voter in wanted.Except(Members.Select(member => member.Voter)))
-                change.MarkAsAdded(new RaftVoter(this, voter, () => _linkTo(voter.Name)));
+                change.MarkAsAdded(MemberFor(voter));
         }
 
         _wasTakenOut |= !_known.IsDefault && IsAmong(_known) && !IsAmong(voters);
