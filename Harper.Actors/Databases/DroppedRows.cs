@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 
@@ -16,9 +17,8 @@ internal sealed class DroppedRows(IDatabaseEngine engine, IOrderedStore store)
     /// <summary>A long read keeps the rows that it sees, so the tries get rarer, down to one in so many looks.</summary>
     private const int LongestPause = 720;
 
-    private static readonly Family[] Families = [Family.Rows, Family.Index];
-
-    private readonly HashSet<int> _freed = [];
+    /// <summary>An ID alone is not enough, because installing a snapshot gives it to another table.</summary>
+    private readonly HashSet<(int Id, Guid Incarnation)> _freed = [];
     private Task _freeing = Task.CompletedTask;
     private IEnumerable<StoredTable>? _seen;
     private int _pause, _looks;
@@ -28,18 +28,19 @@ internal sealed class DroppedRows(IDatabaseEngine engine, IOrderedStore store)
     {
         var (tables, isDue) = (engine.StoredTables, _freeing.IsCompleted && _pause > 0 && ++_looks >= _pause);
         if (!_freeing.IsCompleted || (ReferenceEquals(tables, _seen) && !isDue)) return null;
-        var left = tables.Where(table => table.DroppedAt is not null && !_freed.Contains(table.Definition.Id)).Select(table => table.Definition.Id).ToList();
+        var dropped = tables.Where(table => table.DroppedAt is not null).Select(table => table.Definition);
+        var left = dropped.Where(table => !_freed.Contains((table.Id, table.Incarnation))).ToList();
         (_seen, _looks, _pause) = (tables, 0, left is [] ? 0 : Math.Min(isDue ? 2 * _pause : 1, LongestPause));
         return left is [] ? null
             : _freeing = Task.Factory.StartNew(() => left.ForEach(Free), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    private void Free(int table)
+    private void Free(TableDefinition table)
     {
-        var from = StoreKeys.Table(table);
-        var to = StoreKeys.After(from);
-        var large = Array.FindAll(Families, family => store.ApproximateBytes(family, from, to) >= WorthItBytes);
-        foreach (var family in large) store.Reclaim(family, from, to);
-        if (large is []) _freed.Add(table);
+        var (own, declared) = (StoreKeys.Table(table.Id), StoreKeys.Table(DeclaredIndex.SpaceOf(table.Id)));
+        (Family Family, byte[] Prefix)[] ranges = [(Family.Rows, own), (Family.Index, own), (Family.Index, declared)];
+        var large = Array.FindAll(ranges, range => store.ApproximateBytes(range.Family, range.Prefix, StoreKeys.After(range.Prefix)) >= WorthItBytes);
+        foreach (var (family, prefix) in large) store.Reclaim(family, prefix, StoreKeys.After(prefix));
+        if (large is []) _freed.Add((table.Id, table.Incarnation));
     }
 }

@@ -213,6 +213,25 @@ public sealed class SnapshotSpecs : IDisposable
     }
 
     [Fact]
+    public async Task The_files_of_a_table_should_be_freed_even_if_a_table_with_its_ID_was_freed_before_the_swap()
+    {
+        var (own, dropped) = (new TableName("own"), new Harper.Actors.Databases.DroppedRows(Receiver.Engine, Receiver.Store));
+        Source.Write(Insert("large", ("text", new string('x', 2 << 20))) with { Table = Other });
+        Receiver.CreateTable(own);
+        var id = Receiver.Engine.Catalog.Find(own)!.Id;
+        Receiver.Commit(new CommitRequest.Schema([new SchemaEdit.DropTable(own)]));
+        await dropped.Look()!;
+        _pair.BeginCopy();
+        _pair.Transfer();
+        _pair.Install();
+        Assert.Equal(id, Receiver.Engine.Catalog.Find(Other)!.Id);
+
+        Receiver.Commit(new CommitRequest.Schema([new SchemaEdit.DropTable(Other)]));
+        await dropped.Look()!;
+        Assert.InRange(Receiver.Store.ApproximateBytes(Family.Rows, StoreKeys.Table(id), StoreKeys.Table(id + 1)), 0, 1 << 20);
+    }
+
+    [Fact]
     public void A_snapshot_should_not_replace_the_rows_of_a_later_copy()
     {
         _pair.BeginCopy();
