@@ -53,10 +53,12 @@ internal sealed class Declaring(Guid origin)
     }
 
     /// <param name="commit">Commits at the engine.</param>
-    public CommitResult Decide(IDatabaseEngine engine, Func<CommitRequest, CommitResult> commit, double now, IEnumerable<LocalWrite> writes)
+    public CommitResult Decide(
+        IDatabaseEngine engine, Func<CommitRequest, CommitResult> commit, double now, IEnumerable<LocalWrite> writes, TableName? resolves = null)
     {
         var proposal = Proposal.Of(engine.Catalog, new CommitRequest.Local([.. writes], "me") { After = engine.Positions.Head });
-        var drafted = (CommitResult.Drafted)commit(new CommitRequest.Draft([Proposal.Read(proposal.Write().Span, new ShapeCache()).Request], Last, now));
+        var proposed = Proposal.Read(proposal.Write().Span, new ShapeCache()).Request with { Resolves = resolves };
+        var drafted = (CommitResult.Drafted)commit(new CommitRequest.Draft([proposed], Last, now));
         if (drafted.Transactions.IsEmpty) return drafted.Results[0];
         var decision = new Decision(engine.Name, Last, drafted.Transactions[^1].Stamp, "group", drafted.Since).With(drafted.Transactions);
         Decision = Decision.Read(decision.Bytes);

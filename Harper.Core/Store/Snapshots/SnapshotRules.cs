@@ -47,6 +47,18 @@ internal static class SnapshotRules
     /// <summary>Counts the drops that a disconnected receiver would miss. A transfer does not resume after another of them.</summary>
     public static int UnloggedDrops(IEnumerable<StoredTable> tables) => tables.Count(table => table is { DroppedAt: not null, Definition.IsOfSql: false });
 
+    /// <summary>
+    /// Whether Raft entries must wait for the end of a full copy that contains them. Applied on top of the copy, an old entry would bring back
+    /// rows whose tombstones the source has purged. A node that has begun with the entries continues with them until a snapshot replaces its rows.
+    /// </summary>
+    public static bool DefersRaftEntries(ReplicationPositions positions, NodeName origin)
+    {
+        if (positions.Copy is not { } copy) return false;
+        var applied = positions.Through.GetValueOrDefault(origin);
+        if (applied >= copy.Vector.GetValueOrDefault(origin)) return false;
+        return copy.Table == AfterAllTables || (applied == 0 && positions.IsFirstCopyRunning);
+    }
+
     private static string? CommonObstacle(ReplicationPositions positions, DatabaseCatalog catalog, NodeName self)
     {
         if (!catalog.Policy.Allows(TableFeature.WholeBackup)) return "the database has a sharded table";

@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
+using Harper.Core.Snapshots;
 using Harper.Core.Values;
 
 namespace Harper.Actors.Agreement;
@@ -151,6 +152,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
 
             // A voter that has just become an edge must not store the rows of others. Its hubs send it its own.
             if (database.Engine.Positions.RowFilters is { IsEmpty: false } filters && filters.Any(each => each.Value.Edge != each.Key) && !leads()) return true;
+            if (SnapshotRules.DefersRaftEntries(database.Engine.Positions, first.Last.Origin)) return true;
             if (IsApplying) return false;
             var through = database.VersionOf(first.Last.Origin);
             foreach (var decision in _waiting)

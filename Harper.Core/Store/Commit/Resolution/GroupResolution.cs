@@ -54,6 +54,9 @@ internal static class GroupResolution
     private static CommitResult Dispatch(CommitGroup group, CommitRequest request) => request switch
     {
         CommitRequest.Local local => LocalResolution.Resolve(group, local),
+        CommitRequest.Remote { IsInAgreedLog: true } entry
+            when Snapshots.SnapshotRules.DefersRaftEntries(group.Positions, entry.Transaction.Stamp.Origin) =>
+            new CommitResult.Rejected(CommitRejection.Gap, "the running full copy contains this commit"),
         CommitRequest.Remote remote => RemoteResolution.Resolve(group, remote),
         CommitRequest.Draft draft => DraftResolution.Resolve(group, draft),
         CommitRequest.CopyChunk chunk => CopyResolution.Resolve(group, chunk),
