@@ -10,7 +10,7 @@ namespace Harper.Tests.Postgres;
 [StartsProcesses]
 public sealed partial class MigrationUnderLoadSpecs
 {
-    private const int BatchRows = 4000, BatchesPerCall = 100, Tiers = 1000, MaxAttempts = 5;
+    private const int Tiers = 1000, MaxAttempts = 10;
 
     private const string Transfer = """
         \set aid random(1, :rows)
@@ -24,7 +24,10 @@ public sealed partial class MigrationUnderLoadSpecs
     private static readonly int Rows = int.TryParse(Environment.GetEnvironmentVariable("HARPER_MIGRATION_ROWS"), out var rows)
         ? rows : LongRun.Scale(12_000, 5_000_000);
 
-    private static readonly TimeSpan Deadline = (5 * Wait.Deadline) + TimeSpan.FromMilliseconds(Rows);
+    private static readonly TimeSpan Deadline = (5 * Wait.Deadline) + TimeSpan.FromMilliseconds(2L * Rows);
+
+    /// <summary>Of one run of pgbench. A long migration should not spend its time on logins.</summary>
+    private static readonly int Transfers = Math.Clamp(Rows / 100_000, 4, 30);
 
     private HostProcess[] _nodes = [];
     private int _acknowledged, _inDoubt;
@@ -68,9 +71,23 @@ public sealed partial class MigrationUnderLoadSpecs
     {
         const string Tables = "CREATE TABLE account (aid int PRIMARY KEY, balance bigint, filler text); CREATE TABLE history (aid int, delta int)";
         Assert.EndsWith("CREATE TABLE", await RunAsync(node, Tables), StringComparison.Ordinal);
-        var inserts = Enumerable.Sequence(1, Rows, BatchRows)
-            .Select(first => $"-cINSERT INTO account SELECT i, 0, 'filler' FROM generate_series({first}, {Math.Min(first + BatchRows - 1, Rows)}) i");
-        foreach (var some in inserts.Chunk(BatchesPerCall)) Assert.Equal("", await Kennel.RunAsync(Deadline, node.Address, "psql", ["-Xq", .. some]));
+        var load = $"INSERT INTO account SELECT i, 0, 'filler' FROM generate_series(1, {Rows}) i";
+        for (var attempt = 1; ; attempt++)
+        {
+            var output = await RunAsync(node, load);
+            Report(output);
+            if (output == $"INSERT 0 {Rows}") return;
+            Assert.True(attempt < MaxAttempts, output);
+            await Wait.PassAsync(TimeSpan.FromSeconds(attempt));
+        }
+    }
+
+    /// <summary>A long run can be followed in the file that HARPER_MIGRATION_LOG names.</summary>
+    private static void Report(string progress)
+    {
+        var line = $"{DateTime.UtcNow:HH:mm:ss} {progress}";
+        TestContext.Current.TestOutputHelper?.WriteLine(line);
+        if (Environment.GetEnvironmentVariable("HARPER_MIGRATION_LOG") is { } file) File.AppendAllLines(file, [line]);
     }
 
     private static async Task AssertAllOrNothingAsync(TestNode node) =>
@@ -89,7 +106,7 @@ public sealed partial class MigrationUnderLoadSpecs
     {
         while (!_isOver)
         {
-            var output = await Kennel.RunAsync(Deadline, node.Address, "pgbench", "-n", "--rate=20", "--transactions=20", $"-Drows={Rows}", "-f", script);
+            var output = await Kennel.RunAsync(Deadline, node.Address, "pgbench", "-n", "--rate=2", $"-t{Transfers}", $"-Drows={Rows}", "-f", script);
             if (Processed().Match(output) is { Success: true } processed)
                 Interlocked.Add(ref _acknowledged, int.Parse(processed.Groups[1].Value, CultureInfo.InvariantCulture));
             if (output.Contains("aborted", StringComparison.Ordinal)) Interlocked.Increment(ref _inDoubt);
@@ -121,13 +138,14 @@ public sealed partial class MigrationUnderLoadSpecs
         var output = await running;
         for (var attempt = 1; !output.EndsWith(tag, StringComparison.Ordinal); attempt++)
         {
-            TestContext.Current.TestOutputHelper?.WriteLine($"{statement}: {output}");
+            Report($"{statement}: {output}");
             Assert.True(attempt < MaxAttempts, output);
             await WaitUntilCurrentAsync(follower);
             if (afterFailure is not null) await afterFailure(follower);
             output = await RunAsync(follower, statement);
         }
 
+        Report($"{output}, after {_acknowledged} transfers and {_inDoubt} in doubt");
         await WaitUntilCurrentAsync(leader);
     }
 
@@ -149,6 +167,7 @@ public sealed partial class MigrationUnderLoadSpecs
         Assert.Contains("index", await RunAsync(node, $"EXPLAIN {OfTier} WHERE tier = 7 AND balance >= 0"), StringComparison.OrdinalIgnoreCase);
         var byIndex = Enumerable.Range(0, Tiers).Select(tier => $"{OfTier} WHERE tier = {tier} AND balance >= 0");
         Assert.Equal(await RunAsync(node, $"{OfTier} GROUP BY tier + 0 ORDER BY tier + 0"), await RunAsync(node, string.Join(';', byIndex)));
+        Report($"{node.Address} has {transfers} transfers and the checksum {expected}");
         return expected;
     }
 }

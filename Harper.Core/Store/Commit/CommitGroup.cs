@@ -119,11 +119,11 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     public CommitScratch Scratch => scratch;
 
     /// <summary>Returns the row as the next request must see it, with the changes of this group.</summary>
-    public PendingRow Find(TableState table, RecordKey key)
+    public PendingRow Find(TableState table, RecordKey key, SequentialRows? sequence = null)
     {
         var address = new RowAddress(table.Id, key);
         if (_rows.TryGetValue(address, out var row)) return row;
-        var stored = ReadStored(table, key);
+        var stored = ReadStored(table, key, sequence);
         if (stored is not null) Hold(stored.Value.Values.Length);
         row = scratch.Row(table, key, stored);
         _rows.Add(address, row);
@@ -275,10 +275,11 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     }
 
     /// <summary>The row without the changes of this group, which does not keep it.</summary>
-    public Row? ReadStored(TableState table, RecordKey key)
+    public Row? ReadStored(TableState table, RecordKey key, SequentialRows? sequence = null)
     {
         if (table.HasNoneAt(key, State.Store)) return null;
         StoreKeys.Row(_key.Clear(), table.Id, key.Span);
+        if (sequence is not null && sequence.TryRead(table, key, _key.Written, out var row)) return row;
         return State.Store.TryGet(Family.Rows, _key.Written, _value.Clear()) ? RowCodec.Read(_value.Written.ToArray(), table.Shapes) : null;
     }
 

@@ -59,6 +59,9 @@ public abstract record CommitResult
         internal string? State { get; init; }
 
         internal Operations.Violation? Violation { get; init; }
+
+        /// <inheritdoc cref="Operations.OperationError.BlockedBy"/>
+        internal Identity.TableName? BlockedBy { get; init; }
     }
 }
 

@@ -1,3 +1,4 @@
+using Harper.Core.Constraints;
 using Harper.Core.Operations;
 
 namespace Harper.Core.Commit;
@@ -35,6 +36,7 @@ internal readonly record struct WriteResult(CommitResult.Written? Written, Opera
 
     public static OperationError ErrorOf(CommitResult.Rejected rejected) => rejected.Reason switch
     {
+        _ when rejected.BlockedBy is { } intents => IntentConflict.Error(intents).As(rejected.Case ?? WriteCase.Unavailable),
         _ when rejected is { State: { } state, Reason: not CommitRejection.Overloaded } =>
             new OperationError(ErrorOf(rejected with { State = null }).Status, rejected.Message) { Sql = (state, null), Violation = rejected.Violation },
         CommitRejection.KeyTaken or CommitRejection.StaleLoan => Replan(rejected.Message),

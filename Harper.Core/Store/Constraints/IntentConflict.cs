@@ -1,22 +1,22 @@
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Constraints;
 
-/// <summary>The refusal of a write that meets another transaction's write intents. Only its message travels from the leader.</summary>
+/// <summary>The refusal of a write that meets another transaction's write intents.</summary>
 internal static class IntentConflict
 {
-    private const string Words = "Nothing was written, because a large transaction has locked rows";
+    /// <summary>PostgreSQL's lock_not_available. A rejection carries it, with the intent table, from the leader to the node of the session.</summary>
+    public const string State = "55P03";
 
-    public static string MessageOf(TableName intents) =>
-        $"{Words} of '{HiddenTables.TargetOf(intents)}': try again when it has ended ({HiddenTables.IdOf(intents)})";
+    public static CommitResult.Rejected Rejection(TableName intents) =>
+        new(CommitRejection.Overloaded, MessageOf(intents)) { State = State, BlockedBy = intents };
 
-    public static OperationError Error(TableName intents) => new OperationError(503, MessageOf(intents)) { RetryAfterSeconds = 1 }.Unwritten();
+    public static OperationError Error(TableName intents) =>
+        new(503, MessageOf(intents)) { RetryAfterSeconds = 1, Case = WriteCase.Unavailable, Sql = (State, null), BlockedBy = intents };
 
-    /// <summary>The intent table that a refusal names, or null if it has ended.</summary>
-    public static TableName? FindIn(DatabaseCatalog catalog, string message) =>
-        WriteIntents.In(catalog).FirstOrDefault(table => MessageOf(table.Name) == message)?.Name;
-
-    public static bool Is(string message) => message.StartsWith(Words, StringComparison.Ordinal);
+    private static string MessageOf(TableName intents) =>
+        $"Nothing was written, because a large transaction has locked rows of '{HiddenTables.TargetOf(intents)}': try again when it has ended";
 }

@@ -63,12 +63,16 @@ internal abstract partial class RowSpace
     {
         try
         {
-            return KeyName.Of(value.Span, table.KeyType).Key;
+            var type = table.KeyType;
+            return NeedsNoCast(new ValueReader(value.Span), type) ? KeyCodec.FromValue(value.Span) : KeyName.Of(value.Span, type).Key;
         }
         catch (KeyFormatException error)
         {
             throw new Operations.OperationError(400, error.Message) { Sql = ("54000", null) };
         }
+
+        static bool NeedsNoCast(ValueReader key, string? type) =>
+            type is "Int" or "Long" or "BigInt" && key is { AtEnd: false, Kind: ValueKind.Number } && Math.Abs(key.ReadNumber()) < Json.JsonNumber.FirstInexact;
     }
 
     public static byte[] ValueOf(TableDefinition table, RecordKey key)

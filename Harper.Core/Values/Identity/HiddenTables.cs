@@ -34,8 +34,6 @@ internal static class HiddenTables
 
     public static bool HoldsIntents(TableName table) => table.Value is ['/', ..] name && IsStage(name) && name[StagePrefix.Length] == IntentMark;
 
-    public static string IdOf(TableName stage) => stage.Value.Substring(StagePrefix.Length, IdLength);
-
     /// <summary>The table whose directions and filters hold for this one: itself, unless it is a stage.</summary>
     public static TableName TargetOf(TableName table) =>
         table.Value is ['/', ..] name && IsStage(name) ? new(name[(StagePrefix.Length + IdLength + 1)..]) : table;

@@ -48,6 +48,9 @@ public sealed class OperationError(int status, string message) : Exception(messa
 
     internal Violation? Violation { get; init; }
 
+    /// <summary>The intent table of the large transaction for which the write has to wait.</summary>
+    internal Identity.TableName? BlockedBy { get; init; }
+
     public static OperationError Bad(string message) => new(400, message);
 
     public static OperationError NotFound(string message) => new(404, message);
@@ -71,5 +74,6 @@ public sealed class OperationError(int status, string message) : Exception(messa
         Details = Details,
         Sql = Sql,
         Violation = Violation,
+        BlockedBy = BlockedBy,
     };
 }

@@ -227,7 +227,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         var hasArrived = await database.WaitForVersionAsync(verdict.Last, patience, cancellation).ConfigureAwait(false);
         if (hasArrived && proposal.Tables.IsEmpty && verdict.Last.Version > 0)
             hasArrived = await database.WaitUntilAsync(() => Covers(database, verdict.Last.Origin), ArrivalDeadline, cancellation).ConfigureAwait(false);
-        if (verdict.Result is CommitResult.Rejected { Reason: CommitRejection.Overloaded } busy) throw Unavailable(busy.Message, busy.State);
+        if (verdict.Result is CommitResult.Rejected { Reason: CommitRejection.Overloaded } busy) throw Unavailable(busy.Message, busy);
         if (hasArrived) await RefuseUnmarkedDropsAsync(database, proposal, verdict.Last).ConfigureAwait(false);
         if (hasArrived || verdict.Result is CommitResult.Rejected) return verdict.Result;
         var behind = $"This node has not received all that the cluster has decided for database '{database.Name}'";
@@ -274,6 +274,12 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         }
     }
 
-    private static OperationError Unavailable(string reason, string? state = null) =>
-        new(503, reason) { RetryAfterSeconds = 1, LacksAgreement = true, Case = WriteCase.Unavailable, Sql = state is null ? null : (state, null) };
+    private static OperationError Unavailable(string reason, CommitResult.Rejected? cause = null) => new(503, reason)
+    {
+        RetryAfterSeconds = 1,
+        LacksAgreement = true,
+        Case = WriteCase.Unavailable,
+        Sql = cause?.State is { } state ? (state, null) : null,
+        BlockedBy = cause?.BlockedBy,
+    };
 }

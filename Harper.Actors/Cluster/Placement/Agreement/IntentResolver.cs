@@ -3,7 +3,6 @@ using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
-using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -21,16 +20,15 @@ internal sealed partial class IntentResolver(ILeadership lead, LeaderLocks locks
 
     private readonly ConcurrentDictionary<DatabaseName, bool> _running = new();
 
-    public static bool Concerns(Proposal proposal, Verdict verdict) => proposal.ChangesSchema || IsBlocked(verdict);
+    public static bool Concerns(Proposal proposal, Verdict verdict) => proposal.ChangesSchema || verdict.Result is CommitResult.Rejected { BlockedBy: not null };
 
     /// <summary>Starts the resolution after a commit, and lets a blocked write wait for a while. A SQL session waits by itself.</summary>
     public async Task<Verdict> FollowAsync(
         IDatabaseHandle database, Proposal proposal, Verdict verdict, Func<Task<Verdict>> decideAgain, CancellationToken cancellation)
     {
         Wake(database, verdict.Last);
-        if (proposal.Request.Locks is not null || !IsBlocked(verdict)) return verdict;
-        var message = ((CommitResult.Rejected)verdict.Result).Message;
-        var isFree = await database.WaitUntilAsync(() => IntentConflict.FindIn(database.Engine.Catalog, message) is null, WritePatience, cancellation)
+        if (proposal.Request.Locks is not null || verdict.Result is not CommitResult.Rejected { BlockedBy: { } intents }) return verdict;
+        var isFree = await database.WaitUntilAsync(() => !database.Engine.Catalog.Hidden.ContainsKey(intents), WritePatience, cancellation)
             .ConfigureAwait(false);
         return isFree ? await decideAgain().ConfigureAwait(false) : verdict;
     }
@@ -41,8 +39,6 @@ internal sealed partial class IntentResolver(ILeadership lead, LeaderLocks locks
     {
         if (!database.Engine.Catalog.Schema.IntentTables.IsEmpty && _running.TryAdd(database.Name, true)) _ = Task.Run(() => RunAsync(database, decided));
     }
-
-    private static bool IsBlocked(Verdict verdict) => verdict.Result is CommitResult.Rejected rejected && IntentConflict.Is(rejected.Message);
 
     private async Task RunAsync(IDatabaseHandle database, Stamp? decided)
     {

@@ -63,9 +63,18 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
     public static Proposal Of(DatabaseCatalog catalog, CommitRequest.Local request) => new(
         catalog.Database,
-        [.. request.Writes.Select(write => write.Table).Distinct().Select(name => (name, UniqueOf(catalog.Find(name))))],
+        [.. TablesOf(request).Select(name => (name, UniqueOf(catalog.Find(name))))],
         request)
     { IsOfSql = catalog.Hidden.Count > 0 || (request.Writes is [var first, ..] && HiddenTables.Has(first.Table)) };
+
+    /// <summary>Each table once. Most writes are for the table of the one before, which is cheaper to see than to hash.</summary>
+    public static IEnumerable<TableName> TablesOf(CommitRequest.Local request)
+    {
+        List<TableName> tables = [];
+        foreach (ref readonly var write in request.Writes.AsSpan())
+            if (tables is [] || tables[^1] != write.Table) tables.Add(write.Table);
+        return tables.Count > 1 ? tables.Distinct() : tables;
+    }
 
     /// <summary>The tables that a drop ends.</summary>
     public IEnumerable<TableDefinition> Ending(DatabaseCatalog? catalog) =>

@@ -61,6 +61,7 @@ internal sealed record Verdict(Stamp Last, CommitResult Result)
     {
         if (rejected.State is null) return to.WrittenMemory;
         to.Text(rejected.State);
+        if (rejected.BlockedBy is { } intents) return to.Text(intents.Value).WrittenMemory;
         if (rejected.Violation is not { } broken) return to.WrittenMemory;
         to.Text(broken.Database).Text(broken.Table).Text(broken.Column).Text(broken.Constraint).Byte((byte)broken.Kind);
         foreach (var value in broken.Values.Sum(value => (long)value.Length) <= MostValueBytes ? broken.Values : []) to.Number(value.Length).Bytes(value);
@@ -71,6 +72,7 @@ internal sealed record Verdict(Stamp Last, CommitResult Result)
     {
         var rejected = new CommitResult.Rejected((CommitRejection)parser.Byte(), parser.Name()) { State = parser.Left > 0 ? parser.Name() : null };
         if (parser.Left == 0) return rejected;
+        if (rejected.State == IntentConflict.State) return rejected with { BlockedBy = new TableName(parser.Name()) };
         var broken = new Violation(parser.Name(), parser.Name()) { Column = parser.Text(), Constraint = parser.Text(), Kind = (ViolationKind)parser.Byte() };
         while (parser.Left > 0) broken = broken with { Values = broken.Values.Add(parser.Bytes(parser.Number()).ToArray()) };
         return rejected with { Violation = broken };

@@ -55,7 +55,7 @@ internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local
     private static WriteSplit OfDeclared(DatabaseCatalog catalog, CommitRequest.Local request)
     {
         var declared = SchemaRow.Leading(request.Writes).Select(row => row.Declaration).OfType<TableDeclaration>().ToLookup(table => table.Name);
-        foreach (var name in request.Writes.Select(write => write.Table).Distinct().Where(name => !HiddenTables.Has(name)))
+        foreach (var name in Proposal.TablesOf(request).Where(name => !HiddenTables.Has(name)))
         {
             if (declared[name.Value].FirstOrDefault()?.Placement.IsByCluster ?? catalog.Find(name)?.IsAgreed ?? true) continue;
             throw OperationError.Bad(Exclusions.WordsOf(TableFeature.DeclaringWithRows, name.Value));

@@ -37,7 +37,7 @@ internal sealed class ConstrainedWrites
 
     public static CommitResult.Rejected RefusalOf(OperationError error) =>
         IndexNotReady.Is(error) ? new(CommitRejection.Overloaded, error.Message) { State = IndexNotReady.State } :
-        IntentConflict.Is(error.Message) ? new(CommitRejection.Overloaded, error.Message) :
+        error.BlockedBy is { } intents ? IntentConflict.Rejection(intents) :
         new(error.Status switch { 409 => CommitRejection.RecordExists, 413 => CommitRejection.TooLarge, _ => CommitRejection.InvalidValue }, error.Message)
         {
             State = error.Sql?.State,

@@ -120,6 +120,7 @@ internal static class RemoteResolution
     {
         guards = [];
         var changes = new TransactionChanges(group, group.BeginTransaction()) { Received = transaction };
+        using var sequence = SequenceOf(group.State, transaction.Changes);
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
             var renamed = TableRenames.RenamedFrom(group.State, change.Table, transaction.Stamp.Version);
@@ -131,7 +132,8 @@ internal static class RemoteResolution
             }
 
             if (request is not null && table?.Rules.OnlyRelays(group, table, change.Key, request) == true) table = null;
-            var row = table is not null && (table == renamed || transaction.Stamp.Version >= table.Definition.Began) ? group.Find(table, change.Key) : null;
+            var applies = table is not null && (table == renamed || transaction.Stamp.Version >= table.Definition.Began);
+            var row = applies ? group.Find(table!, change.Key, sequence) : null;
             foreach (var guard in row?.Table.Guards ?? [])
             {
                 if (!guards.Contains(guard)) guards = guards.Add(guard);
@@ -146,6 +148,11 @@ internal static class RemoteResolution
 
         return changes;
     }
+
+    /// <summary>A large SQL statement mostly changes neighboring rows, in key order.</summary>
+    private static SequentialRows? SequenceOf(DatabaseState state, ImmutableArray<Change> changes) =>
+        changes.Length >= SequentialRows.MinRows && state.Tables.GetValueOrDefault(changes[^1].Table) is { Definition.Declaration: not null } table
+            ? new SequentialRows(state.Store, table, changes[^1].Key) : null;
 
     /// <summary>Returns a refusal when the origin's transaction before this one is missing here (rule 17).</summary>
     public static CommitResult.Rejected? GapBefore(CommitGroup group, CommitRequest.Remote request)

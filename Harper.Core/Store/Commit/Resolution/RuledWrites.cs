@@ -32,7 +32,7 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
         UnlessUnready(JudgeBefore(write, row, out isHidden));
 
     private CommitResult.Rejected? UnlessUnready(CommitResult.Rejected? verdict) =>
-        _scope?.UnresolvedIntents is { } intents ? ConstrainedWrites.RefusalOf(Constraints.IntentConflict.Error(intents)) :
+        _scope?.UnresolvedIntents is { } intents ? Constraints.IntentConflict.Rejection(intents) :
         _scope?.Unready is { } table ? ConstrainedWrites.RefusalOf(Constraints.IndexNotReady.Error(table)) : verdict;
 
     private CommitResult.Rejected? JudgeBefore(in LocalWrite write, PendingRow row, out bool isHidden)

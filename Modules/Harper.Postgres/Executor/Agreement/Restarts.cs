@@ -85,9 +85,9 @@ internal static class Restarts
                 (reason, began, waitedBefore) = (RestartReason.IndexBuilding, parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
                 continue;
             }
-            catch (OperationError error) when (IntentConflict.Is(error.Message) && ++restarts < MaxRestarts)
+            catch (OperationError error) when (error.BlockedBy is { } intents && ++restarts < MaxRestarts)
             {
-                await transaction.IntentWaits.WaitAsync(error, cancellation).ConfigureAwait(false);
+                await transaction.IntentWaits.WaitAsync(intents, cancellation).ConfigureAwait(false);
                 (reason, began, waitedBefore) = (RestartReason.LockBusy, parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
                 continue;
             }

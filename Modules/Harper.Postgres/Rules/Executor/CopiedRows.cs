@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
-using System.Globalization;
+using System.Buffers.Text;
+using System.Text;
 using Harper.Core.Operations;
 using Harper.Core.Storage.Layout;
 
@@ -9,6 +10,8 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable table, List<PgColumn> columns, PgContext context)
 {
     private readonly ByteBuilder _field = new();
+    private readonly List<CopiedField> _fields = [];
+    private readonly bool[] _isInteger = [.. columns.Select(column => column is { IsBlank: false, Type.IsInteger: true })];
 
     /// <summary>What ends a field, and last what begins a quote or an escape.</summary>
     private readonly byte[] _stops = [10, 13, (byte)format.Delimiter, (byte)(format.IsCsv ? format.Quote : '\\')];
@@ -43,7 +46,7 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
             for (var place = 0; place < row.Length; place++)
             {
                 var column = columns[place];
-                var value = fields is null ? Binary(column.Type) : fields[place] is { } text ? Parsed(text, column) : null;
+                var value = fields is null ? Binary(column.Type) : Parsed(fields[place], column);
                 row[place] = column.Stored(value, column.Type, context);
             }
 
@@ -60,11 +63,11 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
     private OperationError NullIn(object?[] row, PgColumn required) =>
         Violations.Null(table, required.Name, column => row.ElementAtOrDefault(columns.IndexOf(column)), context);
 
-    private object Parsed(string text, PgColumn column)
+    private object? Parsed(CopiedField field, PgColumn column)
     {
+        if (field.Number is { } number) return PgValue.Whole(number, column.Type);
+        if (field.Text is not { } text) return null;
         if (column.IsBlank && column.Undoubted(text).Length > 0) column.Expect(Sorts.Text);
-        if (column.Type.IsInteger && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var whole))
-            return PgValue.Whole(whole, column.Type);
         return PgText.Parse(text, column.Type, context);
     }
 
@@ -74,20 +77,36 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
     private object? Binary(PgType type) =>
         BinaryPrimitives.ReadInt32BigEndian(Take(4)) is >= 0 and var length ? PgBinary.Read(Take(length), type, context) : null;
 
-    private List<string?> Fields()
+    private List<CopiedField> Fields()
     {
-        var fields = new List<string?>(columns.Count) { Field() };
+        _fields.Clear();
+        _fields.Add(NextField());
         while (Rest.StartsWith((byte)format.Delimiter))
         {
             _at++;
-            if (Field() is var field && fields.Count <= columns.Count) fields.Add(field);
+            if (NextField() is var field && _fields.Count <= columns.Count) _fields.Add(field);
         }
 
         // A stray end of another kind would split a row.
         if (!Rest.IsEmpty && (Rest[0] == '\r' && !Rest.StartsWith("\r\n"u8)) is var isReturn && (_endsWithReturn ??= isReturn) != isReturn)
             throw Malformed($"{(format.IsCsv ? "unquoted" : "literal")} {(isReturn ? "carriage return" : "newline")} found in data");
         _at += Rest.StartsWith("\r\n"u8) ? 2 : Math.Min(1, Rest.Length);
-        return fields;
+        return _fields;
+    }
+
+    /// <summary>The plain digits of an integer column are parsed without making a string.</summary>
+    private CopiedField NextField()
+    {
+        var rest = Rest;
+        if (_fields.Count < _isInteger.Length && _isInteger[_fields.Count] && rest is [>= (byte)'0' and <= (byte)'9', ..]
+            && Utf8Parser.TryParse(rest, out long number, out var length) && rest.IndexOfAny(_stops) == length && rest[length] != _stops[^1]
+            && !Ascii.Equals(rest[..length], format.Null))
+        {
+            _at += length;
+            return new CopiedField(null, number);
+        }
+
+        return new CopiedField(Field(), null);
     }
 
     private string? Field()
@@ -113,4 +132,6 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
         var text = PgBinary.Utf8(_field.Written);
         return !isQuoted && text == format.Null ? null : format.IsCsv ? text : PgLexer.Unescaped(text, isCopy: true);
     }
+
+    private readonly record struct CopiedField(string? Text, long? Number);
 }

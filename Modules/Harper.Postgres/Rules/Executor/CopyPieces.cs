@@ -12,6 +12,9 @@ internal sealed class CopyPieces(CopyFormat format)
 {
     private readonly ByteBuilder _data = new();
 
+    /// <summary>The bytes that end a line, or can keep it from ending.</summary>
+    private readonly byte[] _marks = format.IsCsv ? [10, 13, (byte)format.Quote, (byte)format.Escape] : [10, 13, (byte)'\\'];
+
     /// <summary>Where each whole row ends in the data.</summary>
     private readonly List<int> _ends = [];
     private int _read, _taken, _linesBefore;
@@ -57,6 +60,9 @@ internal sealed class CopyPieces(CopyFormat format)
     {
         for (; _read < data.Length - 1 && !_hasEnded; _read++)
         {
+            var skipped = data[_read..^1].IndexOfAny(_marks);
+            _read = skipped < 0 ? data.Length - 1 : _read + skipped;
+            if (skipped < 0) return;
             var (letter, next) = (data[_read], data[_read + 1]);
             if (format.IsCsv ? _isInQuotes && letter == format.Escape && (next == format.Quote || next == format.Escape) : letter == '\\') _read++;
             else if (format.IsCsv && letter == format.Quote) _isInQuotes = !_isInQuotes;

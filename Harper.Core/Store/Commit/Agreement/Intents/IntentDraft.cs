@@ -37,10 +37,11 @@ internal static class IntentDraft
 
         if (!group.State.Tables.TryGetValue(targetName, out var target)) return null;
         var readAt = request.Writes[0].Condition?.UnmodifiedSince ?? 0;
+        using var sequence = new SequentialRows(group.State.Store, target, request.Writes[^1].Key);
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
             var mayHaveChanged = target.DecidedTo > readAt || group.HasUsed(target, write.Key);
-            if (mayHaveChanged && RowAt(group, target, write.Key)?.Latest.Version > readAt) return Outdated($"A row of table '{targetName}'");
+            if (mayHaveChanged && RowAt(group, target, write.Key, sequence)?.Latest.Version > readAt) return Outdated($"A row of table '{targetName}'");
         }
 
         return null;
@@ -102,10 +103,10 @@ internal static class IntentDraft
         double VersionOf(string key) => state.Schema.Versions.GetValueOrDefault(key);
     }
 
-    private static Row? RowAt(CommitGroup group, TableState table, RecordKey key) =>
-        group.HasUsed(table, key) ? group.Find(table, key).Current : group.ReadStored(table, key);
+    private static Row? RowAt(CommitGroup group, TableState table, RecordKey key, SequentialRows? sequence = null) =>
+        group.HasUsed(table, key) ? group.Find(table, key).Current : group.ReadStored(table, key, sequence);
 
-    private static CommitResult.Rejected Blocked(TableState intents) => new(CommitRejection.Overloaded, IntentConflict.MessageOf(intents.Name));
+    private static CommitResult.Rejected Blocked(TableState intents) => IntentConflict.Rejection(intents.Name);
 
     private static CommitResult.Rejected Outdated(string what) => new(CommitRejection.ConditionFailed, $"{what} {WriteCondition.StaleRead}");
 }

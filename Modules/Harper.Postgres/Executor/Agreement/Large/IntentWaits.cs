@@ -1,9 +1,7 @@
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
-using Harper.Core.Constraints;
 using Harper.Core.Identity;
-using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 
@@ -40,13 +38,11 @@ internal sealed class IntentWaits(PgParts parts, PgTransaction transaction)
         return null;
     }
 
-    /// <param name="conflict">An <see cref="IntentConflict"/>.</param>
-    public Task WaitAsync(OperationError conflict, CancellationToken cancellation)
+    public Task WaitAsync(TableName intents, CancellationToken cancellation)
     {
         foreach (var database in parts.Data.Databases.All)
         {
-            if (IntentConflict.FindIn(database.Engine.Catalog, conflict.Message) is { } intents)
-                return WaitAsync(database.Name, intents, cancellation);
+            if (database.Engine.Catalog.Hidden.ContainsKey(intents)) return WaitAsync(database.Name, intents, cancellation);
         }
 
         return Task.Delay(Pause, cancellation);

@@ -181,7 +181,7 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
                 await _locks.CommitAsync(scope.Caller, scope.Database, writes, isLast: false, scope.Cancellation).ConfigureAwait(false);
                 return;
             }
-            catch (OperationError error) when (error is { Status: 503, Case: WriteCase.Unavailable } && !IntentConflict.Is(error.Message))
+            catch (OperationError error) when (error is { Status: 503, Case: WriteCase.Unavailable } && error.BlockedBy is null)
             {
                 if (time.GetElapsedTime(began) > LeaderPatience) throw;
             }

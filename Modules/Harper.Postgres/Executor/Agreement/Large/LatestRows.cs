@@ -77,7 +77,8 @@ internal sealed class LatestRows : IDisposable
     public void RefuseTakenKeys(TableDefinition table, List<RowChange> inserts)
     {
         if (inserts is []) return;
-        var isAscending = inserts.Zip(inserts.Skip(1)).All(pair => pair.First.Key.CompareTo(pair.Second.Key) < 0);
+        var isAscending = true;
+        for (var next = 1; isAscending && next < inserts.Count; next++) isAscending = inserts[next - 1].Key.CompareTo(inserts[next].Key) < 0;
         if (isAscending && IsUnused(table, inserts[0].Key, inserts[^1].Key)) return;
         var keys = new HashSet<RecordKey>(inserts.Count);
         foreach (var insert in inserts)
