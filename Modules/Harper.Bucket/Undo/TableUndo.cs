@@ -28,7 +28,7 @@ internal sealed class TableUndo(
 {
     private const int MostRecords = 500, MostBytes = 4 << 20;
 
-    private readonly TableDefinition _table = past.Catalog.Find(undo.Table)
+    private readonly TableDefinition _table = FindSource(undo, past.Catalog, data.Databases.Find(undo.Database)?.Engine.Catalog)
         ?? throw OperationError.NotFound($"There was no table '{undo.Database}.{undo.Table}' at {MomentPlan.Text(undo.Until)}");
 
     private TableDefinition? _target;
@@ -40,6 +40,7 @@ internal sealed class TableUndo(
     /// <summary>What the operator should know beside the tally.</summary>
     public IEnumerable<string> Notes()
     {
+        if (_table.Name != undo.Table) yield return $"The table was named '{_table.Name}' at that moment";
         if (_lineage.IsMadeAnew) yield return "The table was made anew after that moment, so one key may name two different records";
         if (_check?.TakenValue is { } taken) yield return taken;
     }
@@ -75,6 +76,16 @@ internal sealed class TableUndo(
         if (existed) await MakeAttributesAgainAsync(databases.Require(undo.Database, 404), lacking).ConfigureAwait(false);
         else _target = await CreateAsync(databases, now).ConfigureAwait(false);
         await WriteAsync(BatchesAsync(condition, here, existed), existed).ConfigureAwait(false);
+    }
+
+    /// <summary>A table gets back its own rows. A copy goes by the name at the moment, so that a table which has lost its name can be recovered.</summary>
+    private static TableDefinition? FindSource(UndoArguments undo, DatabaseCatalog then, DatabaseCatalog? now)
+    {
+        var (byName, byIdentity) = (then.Find(undo.Table), TableLineage.FindIn(then, now?.Find(undo.Table)));
+        if (undo.Into is not null) return byName ?? byIdentity;
+        if (byIdentity is null && TableLineage.FindIn(now, byName) is { } renamed)
+            throw new OperationError(409, $"Table '{undo.Table}' was renamed to '{renamed.Name}' after that moment: undo that table, or use 'into'");
+        return byIdentity ?? byName;
     }
 
     private static (RecordKey Key, int Bytes) Named(VisibleRecord record) => (new RecordKey(record.Key.Span.ToArray()), record.Record.Values.Length);
