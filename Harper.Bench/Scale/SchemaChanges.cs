@@ -10,6 +10,9 @@ internal sealed class SchemaChanges : IScaleScenario
         ("add a foreign key", "ALTER TABLE orders ADD FOREIGN KEY (customer) REFERENCES customer"),
         ("rewrite the parent table", "ALTER TABLE customer ALTER visits TYPE text"),
         ("build a unique index", "CREATE UNIQUE INDEX CONCURRENTLY ON orders (note)"),
+        ("add a unique index and write", "CREATE UNIQUE INDEX ON orders ((id + cents * 1e9)); UPDATE orders SET cents = 5 WHERE id = 0"),
+        ("refer to a new table", "CREATE TABLE shop (id int PRIMARY KEY); ALTER TABLE orders ADD shop int REFERENCES shop"),
+        ("write and rewrite the parent table", "INSERT INTO customer VALUES (-1); ALTER TABLE customer ALTER visits TYPE int USING 0"),
         ("drop a column", "ALTER TABLE orders DROP note"),
         ("rename a table", "ALTER TABLE orders RENAME TO purchases"),
     ];

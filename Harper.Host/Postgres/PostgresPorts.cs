@@ -49,7 +49,10 @@ internal sealed class PostgresPorts(HarperConfig config)
         var data = node.Data.With(node.Data.Settings with { ReadDeadline = TimeSpan.MaxValue });
         sessions.Local = _server = new PgServer(new PgParts(
             data, node.Sql, limits, (user, password, remote) => new PasswordLogIn(node.Authentication, user, password, remote).CallerAsync,
-            () => node.Cluster.Life.WhyNoClients, node.Running.AdoptAsync, node.Loggers.CreateLogger<PgServer>(), sessions, node.Authentication.Audit));
+            () => node.Cluster.Life.WhyNoClients, node.Running.AdoptAsync, node.Loggers.CreateLogger<PgServer>(), sessions, node.Authentication.Audit)
+        {
+            Roles = () => node.Users.ListRoles().Select(role => (role.Name, role.Allows)),
+        });
         _started.SetResult(_server);
     }
 

@@ -1,3 +1,4 @@
+using Harper.Core.Identity;
 using Harper.Tests.Buckets;
 using Harper.Tests.Postgres;
 using Harper.Tests.Support;
@@ -29,26 +30,34 @@ public sealed class DeclaredBucketSpecs : BucketNodes
         async Task RunAsync(string sql) => Assert.DoesNotContain("error", await probe.AskAsync(sql), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Restore_and_undo_should_tell_apart_tables_that_were_renamed_in_place()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Restore_and_undo_should_tell_apart_tables_that_were_renamed_in_place(bool isUploadedBeforeRename)
     {
         var node = await Node([("STORAGE_BUCKET_URL", Bucket.Url), ("POSTGRES_PORT", "5432"), .. Bucket.Secrets]).StartAndWaitAsync();
         using var probe = await PgProbe.LogInAsync(node.Address);
         await RunAsync("CREATE TABLE dog (id int PRIMARY KEY, n int); CREATE TABLE cat (id int PRIMARY KEY, n int)");
         await UntilFollowingAsync(node);
-        await RunAsync("INSERT INTO dog SELECT i, 1 FROM generate_series(1, 1100) i; INSERT INTO cat SELECT i, 2 FROM generate_series(1, 1100) i");
+        await RunAsync("INSERT INTO dog SELECT i, 1 FROM generate_series(1, 1100) i; INSERT INTO cat SELECT i, 2 FROM generate_series(2, 1101) i");
         var until = await MomentAsync();
+        if (isUploadedBeforeRename) await JobAsync(node, new { operation = "undo_table", table = "dog", until, preview = true }, "COMPLETE");
         await RunAsync("ALTER TABLE dog RENAME TO pet; ALTER TABLE cat RENAME TO dog");
-        await RunAsync("DELETE FROM pet WHERE id = 1");
-        var (_, refusal) = await node.RunAsync(new { operation = "create_table", table = "cat", primary_key = "id" });
-        Assert.Contains("only SQL can reuse its name", $"{refusal}", StringComparison.Ordinal);
 
-        await JobAsync(node, new { operation = "undo_table", table = "dog", until }, "COMPLETE");
+        // The segment that covers the last instant before the rename lists the tables under their new names.
+        if (!isUploadedBeforeRename) until = Math.Ceiling(node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new("dog"))!.RenamedAt) - 1;
+        await RunAsync("DELETE FROM pet WHERE id = 1; UPDATE dog SET n = 0 WHERE id < 9");
+        await node.CallAsync(new { operation = "create_table", table = "cat", primary_key = "id" });
+        await node.CallAsync(new { operation = "insert", table = "cat", records = new[] { new { id = 1, n = 7 } } });
+
+        await JobAsync(node, new { operation = "undo_table", table = "dog", until, delete_newer = true }, "COMPLETE");
         Assert.Equal("2200", await probe.RowsAsync("SELECT sum(n) FROM dog"));
+        var refusal = await JobAsync(node, new { operation = "undo_table", table = "cat", until }, "ERROR");
+        Assert.Contains("was renamed to", $"{refusal}", StringComparison.Ordinal);
         await StopAsync(node);
 
         Assert.Equal("1100 | 2200", await RestoredAsync(until, "SELECT sum(n) FROM data.dog", "SELECT sum(n) FROM data.cat"));
-        Assert.Equal("1099 | 2200", await RestoredAsync(null, "SELECT sum(n) FROM data.pet", "SELECT sum(n) FROM data.dog"));
+        Assert.Equal("1099 | 2200 | 7", await RestoredAsync(null, "SELECT sum(n) FROM data.pet", "SELECT sum(n) FROM data.dog", "SELECT n FROM data.cat"));
 
         async Task RunAsync(string sql) => Assert.DoesNotContain("error", await probe.AskAsync(sql), StringComparison.Ordinal);
     }

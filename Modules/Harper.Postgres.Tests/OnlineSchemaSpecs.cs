@@ -134,6 +134,42 @@ public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
+    public async Task A_rename_should_not_give_a_role_access_to_other_rows()
+    {
+        (await FilledAsync("salary", 1)).Dispose();
+        using var probe = await FilledAsync("notice", 2);
+        const string swap = "ALTER TABLE notice RENAME TO spare; ALTER TABLE salary RENAME TO notice; ALTER TABLE spare RENAME TO salary";
+        var read = new { read = true, insert = false, update = false, delete = false, attribute_permissions = Array.Empty<object>() };
+        await voters.Nodes[0].CallAsync(new { operation = "add_role", role = "staff", permission = new { data = new { tables = new { notice = read } } } });
+
+        Assert.EndsWith("error 55000; ready I", await probe.AskAsync(swap), StringComparison.Ordinal);
+        await SucceedAsync(probe, "CREATE TABLE notice_new AS TABLE notice; DROP TABLE notice; ALTER TABLE notice_new RENAME TO notice");
+
+        var tables = new { notice = read, salary = read };
+        await voters.Nodes[0].CallAsync(new { operation = "alter_role", id = "staff", permission = new { data = new { tables } } });
+        await SucceedAsync(probe, swap);
+        Assert.Equal("1", await probe.RowsAsync("SELECT count(*) FROM notice"));
+    }
+
+    [Fact]
+    public async Task A_transaction_should_mix_writes_with_constraints_that_the_leader_validates_in_slices()
+    {
+        (await FilledAsync("ticket", 10_500)).Dispose();
+        using var probe = await LogInAsync(voters.Nodes[1].Address);
+        const string unique = "BEGIN; ALTER TABLE ticket ADD UNIQUE (n) DEFERRABLE INITIALLY DEFERRED";
+
+        Assert.EndsWith("error 23505; ready I", await probe.AskAsync($"{unique}; INSERT INTO ticket VALUES (0, 10500); COMMIT"), StringComparison.Ordinal);
+        await SucceedAsync(probe, $"{unique}; INSERT INTO ticket VALUES (0, 0); COMMIT");
+        await SucceedAsync(probe, """
+            BEGIN; CREATE TABLE venue (id int PRIMARY KEY); INSERT INTO venue VALUES (1);
+            ALTER TABLE ticket ADD venue int DEFAULT 1 REFERENCES venue; COMMIT
+            """);
+        await SucceedAsync(probe, "BEGIN; INSERT INTO venue VALUES (2); ALTER TABLE venue ADD chance float8 DEFAULT random(); COMMIT");
+
+        await AssertEverywhereAsync("ticket", "SELECT count(*) FROM ticket WHERE n >= 0 AND venue = 1", "10501");
+    }
+
+    [Fact]
     public async Task A_large_write_should_follow_a_rename_of_its_transaction()
     {
         using var probe = await FilledAsync("bulk", 12_000);

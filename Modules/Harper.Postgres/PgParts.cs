@@ -5,6 +5,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Operations;
+using Harper.Core.Permissions;
 using Harper.Core.Postgres;
 using Microsoft.Extensions.Logging;
 
@@ -22,6 +23,9 @@ internal sealed record PgParts(
     DataAccess Data, SqlSettings Sql, PgLimits Limits, Func<string, string, IPAddress, PgLogIn> LogInOf, Func<string?> WhyNoClients,
     Func<Props, string, Task<IActorRef>> Adopt, ILogger Log, ClusterSessions Sessions, AuditLog Audit)
 {
+    /// <summary>Lists the roles of this node.</summary>
+    public required Func<IEnumerable<(string Name, RolePermission Allows)>> Roles { get; init; }
+
     public StatementCache Statements { get; } = new(Data.Databases);
 }
 

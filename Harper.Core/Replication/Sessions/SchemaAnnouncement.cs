@@ -20,7 +20,7 @@ public static class SchemaAnnouncement
             .Where(table => LocalTables.MayPass(catalog, table.Name, filter))
             .Where(table => table.Declaration is null || (withOptions && table.Residency is not null))
             .OrderBy(table => table.Name.Value, StringComparer.Ordinal)
-            .Select(table => Of(table, withOptions)),
+            .Select(table => Of(table, withOptions, catalog.NameFreedAt(table))),
     ];
 
     /// <summary>
@@ -61,7 +61,7 @@ public static class SchemaAnnouncement
             .Select(attribute => new AnnouncedAttribute(PrototypeNames.ThereOf(attribute.Name), attribute.Type, attribute.IsPrimaryKey)),
     ];
 
-    private static AnnouncedTable Of(TableDefinition table, bool withOptions) => new(
+    private static AnnouncedTable Of(TableDefinition table, bool withOptions, double nameFreedAt) => new(
         table.Name, table.SchemaDefined,
         !withOptions ? ForOriginals(table) :
         [
@@ -85,6 +85,7 @@ public static class SchemaAnnouncement
                 HasNoTopics = table.HasNoTopics,
                 AgreedSince = table.AgreedSince,
                 DroppedUpTo = table.DroppedUpTo,
+                NameFreedAt = nameFreedAt,
                 UsedKeys = table.UsedKeys.ToText(),
             }
             : null);
@@ -147,6 +148,7 @@ public static class SchemaAnnouncement
                 HasNoTopics = options.HasNoTopics,
                 AgreedSince = options.AgreedSince,
                 DroppedUpTo = options.DroppedUpTo,
+                NameFreedAt = options.NameFreedAt,
             };
     }
 }

@@ -110,6 +110,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>Null: no transaction of the group has needed one, or rows have changed past it.</summary>
     public Core.Constraints.ConstraintJudge? Constraints { get; set; }
 
+    /// <summary>Set while the leader validates a transaction that changes the schema.</summary>
+    public SchemaScans? Scans { get; set; }
+
     /// <summary>The group changes rows or the layout of a routed table (<see cref="ReplicationPositions.Run"/>).</summary>
     public bool AdvancesRun { get; set; }
 

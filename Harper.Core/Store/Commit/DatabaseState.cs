@@ -52,6 +52,12 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>No table was renamed after this version; 0: none ever was.</summary>
     public double LastRenameAt { get; set; }
 
+    /// <inheritdoc cref="Commit.DeferredTables"/>
+    public ImmutableDictionary<TableName, TableSpec> DeferredTables { get; set; } = [];
+
+    /// <summary>The scans of schema changes that their sessions will propose again.</summary>
+    public List<SchemaScans> PausedScans { get; } = [];
+
     public int LastTableId { get; set; }
 
     /// <inheritdoc cref="DatabaseCatalog.Successors"/>

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Harper.Core.Keys;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
@@ -57,7 +56,8 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
     {
         if (required is [] && checks is []) return;
         var declared = table.Declaration!;
-        foreach (var (_, row) in _rows.All(table))
+        var names = required.Select(column => column.Name).Concat(checks.Select(check => check.Name));
+        foreach (var (_, row) in _rows.All(table, _rows.ScanOf(table, $"rows {string.Join(' ', names)}")))
         {
             foreach (var column in required)
                 if (StoredValues.IsNull(StoredValues.In(row, column.Name))) throw judge.Breaches.StoredNull(declared, column.Name);
@@ -69,15 +69,18 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
     /// <summary>Keeps only a hash of each row. A second pass compares the values of those whose hashes collide.</summary>
     private void ValidateKey(TableDefinition table, UniqueKey key)
     {
-        var hashes = Identities().Select(one => StableHash.Of(one.Identity.Span)).ToList();
-        CollectionsMarshal.AsSpan(hashes).Sort();
-        var twice = hashes.Where((hash, place) => place > 0 && hashes[place - 1] == hash).ToHashSet();
-        if (twice.Count == 0) return;
-        HashSet<RecordKey> seen = [];
-        foreach (var (identity, values) in Identities())
-            if (twice.Contains(StableHash.Of(identity.Span)) && !seen.Add(identity)) throw judge.Breaches.StoredTwice(table.Declaration!, key.Index, values);
+        var first = _rows.ScanOf(table, $"hashes {key.Index.Name}");
+        foreach (var (identity, _) in Identities(first)) first.AddHash(StableHash.Of(identity.Span));
+        if (!first.TryFindCollisions()) throw IndexNotReady.Validating(table);
+        if (first.Collisions.Count == 0) return;
+        var second = _rows.ScanOf(table, $"values {key.Index.Name}");
+        foreach (var (identity, values) in Identities(second))
+        {
+            if (first.Collisions.Contains(StableHash.Of(identity.Span)) && !second.Values.Add(identity))
+                throw judge.Breaches.StoredTwice(table.Declaration!, key.Index, values);
+        }
 
-        IEnumerable<(RecordKey Identity, ReadOnlyMemory<byte>[] Values)> Identities() => _rows.All(table)
+        IEnumerable<(RecordKey Identity, ReadOnlyMemory<byte>[] Values)> Identities(ConstraintScan scan) => _rows.All(table, scan)
             .Select(row => key.ValuesOf(row.Record, _rows.Expressions)).OfType<ReadOnlyMemory<byte>[]>()
             .Select(values => (key.Lookup.IdentityOf(values), values));
     }
@@ -86,7 +89,8 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
     {
         var name = (reference.Child.Name.Value, reference.Key.Name);
         if (UncheckedTables.Contains(reference.Child.Name.Value) || ValidKeys.Contains(name)) return;
-        foreach (var (_, row) in _rows.All(reference.Child)) judge.CheckParent(reference, row);
+        var scan = _rows.ScanOf(reference.Child, $"parents {reference.Key.Name}", reference.Parent);
+        foreach (var (_, row) in _rows.All(reference.Child, scan)) judge.CheckParent(reference, row);
         ValidKeys.Add(name);
     }
 }

@@ -16,6 +16,13 @@ internal static class IndexNotReady
             Sql = (State, null),
         };
 
+    /// <summary>A schema change whose validation has paused is repeated in the same way.</summary>
+    public static OperationError Validating(TableDefinition table) =>
+        new(503, $"Nothing was written, because the rows of '{table.Name}' are still being validated: add the constraint in a transaction of its own")
+        {
+            Sql = (State, null),
+        };
+
     public static bool Is(OperationError error) => error is { Status: 503, Sql.State: State };
 
     public static bool Is(CommitResult result) => result is CommitResult.Rejected { Reason: CommitRejection.Overloaded, State: State };

@@ -100,14 +100,29 @@ internal abstract partial class RowSpace
     public IEnumerable<RecordKey> FindIndexed(TableDefinition table, AttributeDefinition attribute, RecordKey value) =>
         Indexed(table, attribute, value.Span.ToArray());
 
-    /// <summary>Each record is valid until the next one is asked for.</summary>
-    public IEnumerable<KeyedRow> All(TableDefinition table)
+    /// <summary>The scan that validates a constraint. Only the writer pauses and resumes scans.</summary>
+    /// <param name="parent">The other table of a foreign key.</param>
+    public virtual ConstraintScan ScanOf(TableDefinition table, string constraint, TableDefinition? parent = null) => new();
+
+    /// <summary>The rows that a scan has left. Each record is valid until the next one is asked for.</summary>
+    public IEnumerable<KeyedRow> All(TableDefinition table, ConstraintScan scan)
     {
+        if (scan.IsComplete) yield break;
         var written = Written(table).Forms.Select(form => form.Key).ToHashSet();
-        foreach (var row in Stored(table))
+        foreach (var row in StoredFrom(table, scan.NextKey))
+        {
+            if (!scan.MayRead(row.Record.Values.Length))
+            {
+                scan.NextKey = row.Key.Span.ToArray();
+                throw IndexNotReady.Validating(table);
+            }
+
             if (!written.Contains(row.Key)) yield return row;
+        }
+
         foreach (var key in written.Order())
             if (Read(table, key) is { } row) yield return new KeyedRow(key, row);
+        scan.IsComplete = true;
     }
 
     protected static IEnumerable<RecordKey> KeysBehind(byte[] prefix, Func<IStoreCursor> open)
@@ -129,6 +144,9 @@ internal abstract partial class RowSpace
 
     /// <summary>The rows without what is <see cref="Written"/>.</summary>
     protected abstract IEnumerable<KeyedRow> Stored(TableDefinition table);
+
+    /// <summary>Must be overridden together with <see cref="ScanOf"/>. A scan that never pauses starts at the first row.</summary>
+    protected virtual IEnumerable<KeyedRow> StoredFrom(TableDefinition table, byte[] firstKey) => Stored(table);
 
     /// <summary>The keys of the stored rows that may have a value, which is given in the form of a key.</summary>
     protected abstract IEnumerable<RecordKey> Indexed(TableDefinition table, AttributeDefinition attribute, ReadOnlyMemory<byte> value);

@@ -35,6 +35,10 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     /// <summary>Some table, which may be dropped by now, was renamed without a rewrite.</summary>
     internal bool HasRenamedTables { get; init; }
 
+    /// <summary>The version of the declaration that a node needs before it creates this table, whose name a renamed table may have had; 0: none.</summary>
+    internal double NameFreedAt(TableDefinition table) =>
+        HasRenamedTables && table.Declaration is null ? Schema.Versions.GetValueOrDefault(TableDeclaration.RowKeyOf(table.Name.Value)) : 0;
+
     internal bool HasFormerNames { get; } = Tables.Values.Any(table => FormerNames.RenamingOf(table) is not null);
 
     /// <summary>The cluster decides the writes to some table (rule 39).</summary>

@@ -45,6 +45,9 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     /// <summary>In a peer's announcement: see <see cref="TableDefinition.DroppedUpTo"/>.</summary>
     internal double DroppedUpTo { get; init; }
 
+    /// <summary>In a peer's announcement: see <see cref="DatabaseCatalog.NameFreedAt"/>.</summary>
+    internal double NameFreedAt { get; init; }
+
     /// <summary>In a peer's announcement: when the table was created. For tables that are created here, the committer sets the time.</summary>
     public double Born { get; init; }
 

@@ -2,6 +2,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Schema;
+using Harper.Core.Sessions;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
@@ -63,19 +64,30 @@ public sealed class TableRenameSpecs : IDisposable
         Assert.IsType<CommitResult.Rejected>(_node.Commit(merge));
     }
 
-    [Fact]
-    public void Only_SQL_should_reuse_the_former_name_while_the_renamed_table_exists()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_lagging_node_should_keep_the_rows_of_a_renamed_table_whose_name_is_reused(int applied)
     {
         Change(schema => Declaring.Renamed(schema, "a", "c"));
         _node.Reopen();
-        var spec = new TableSpec(A, "id", []);
-        var create = new CommitRequest.Schema([new SchemaEdit.CreateTable(spec)]);
+        _node.Now += 1000;
+        _node.CreateTable(A);
+        using var peer = new TestDatabase(withTable: false) { Now = _node.Now };
+        foreach (var request in _decided.Take(applied)) peer.Commit(request);
+        var put = Declaring.Put("a", "new");
+        var write = TestDatabase.Remote(new NodeName("other"), _node.Now + 1, 0, new Change(A, put.Key, ChangeKind.Put, put.Value));
 
-        Assert.Contains("was renamed to 'c'", Assert.IsType<CommitResult.Rejected>(_node.Commit(create)).Message, StringComparison.Ordinal);
-        Assert.IsType<CommitResult.Rejected>(_node.Commit(new CommitRequest.Schema([new SchemaEdit.EnsureTable(spec, Declared: true)])));
-        Change(schema => schema.With(Declaring.Table("a")));
-        Change(schema => schema.DropTable("a").DropTable("c"));
-        Assert.IsType<CommitResult.SchemaChanged>(_node.Commit(create));
+        var announced = SchemaAnnouncement.Of(_node.Engine.Catalog, TableFilter.AllBut([]), withOptions: true);
+        peer.Commit(new CommitRequest.Schema(SchemaAnnouncement.Edits(peer.Engine.Catalog, peer.Engine.Name, announced)));
+        Assert.Equal(applied < _decided.Count, peer.Commit(write) is CommitResult.Rejected { Reason: CommitRejection.Gap });
+        foreach (var request in _decided.Skip(applied).Append(write)) peer.Commit<CommitResult.Applied>(request);
+
+        using var view = peer.Reopen().OpenView(peer.Now);
+        var rows = view.Catalog.Tables.Values.Select(table => $"{table.Name} {Declaring.Rows(view, table).Single()}");
+        Assert.Equal(["a id=new", "b id=second", "c id=first"], rows.Order(StringComparer.Ordinal));
     }
 
     public void Dispose() => _node.Dispose();

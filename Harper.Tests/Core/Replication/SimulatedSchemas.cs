@@ -14,7 +14,7 @@ namespace Harper.Tests.Core.Replication;
 /// </summary>
 internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes, Func<Guid> newGuid)
 {
-    private const string Ordinary = "notes";
+    private const string Ordinary = "notes", Reused = "reused";
 
     private static readonly string[] Names = ["a", "m", "z"], Columns = ["x", "y", "w"];
 
@@ -25,7 +25,7 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
 
     /// <summary>What a node shows that has exactly the decisions up to a version.</summary>
     private readonly Dictionary<double, string> _moments = new() { [0] = "" };
-    private readonly HashSet<string> _notes = [];
+    private readonly HashSet<string> _notes = [], _reusedKeys = [];
     private DatabaseSchema _schema = DatabaseSchema.None;
     private Rewrite? _rewrite;
     private int _counter;
@@ -50,6 +50,7 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
         var name = Names[chance.Next(Names.Length)];
         if (_rewrite is { } rewrite && chance.Next(3) > 0) GoOn(leader, rewrite);
         else if (WritesOrdinary && chance.Next(12) == 0) AlterOrdinary(leader);
+        else if (WritesOrdinary && chance.Next(6) == 0) ReuseName(leader);
         else if (_schema.Table(name) is not { } table) Create(leader, name);
         else if (chance.Next(3) > 0) Write(leader, table);
         else Alter(leader, table);
@@ -61,6 +62,8 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
         foreach (var node in nodes)
         {
             if (Shown(node) is var shown && shown != wanted) return $"{node.Self} has\n{shown}\nand should have\n{wanted}";
+            var reused = node.Engine.Counts.Rows.GetValueOrDefault(new(Reused));
+            if (_reusedKeys.Count > 0 && reused != _reusedKeys.Count) return $"{node.Self} has {reused} of {_reusedKeys.Count} rows under the reused name";
             if (_schema.Table(Ordinary) is not { } notes) continue;
             var written = _notes.Order(StringComparer.Ordinal).Select(key => $"id={key} {notes.Columns[1].Name}=1").ToList();
             using var view = node.OpenView();
@@ -84,7 +87,8 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     private static string Shown(SimulatedNode node)
     {
         using var view = node.OpenView();
-        var agreed = view.Catalog.Tables.Values.Where(table => table.Name.Value is not ("t" or Ordinary));
+        var agreed = view.Catalog.Tables.Values.Where(table => table.Name.Value is not ("t" or Ordinary)
+            && table is not { Name.Value: Reused, Declaration: null });
         return string.Join('\n', agreed.Select(Table).Order(StringComparer.Ordinal));
 
         string Table(TableDefinition table)
@@ -191,6 +195,31 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
             Swaps++;
         });
         if (!isSwapped) Commit(leader, null, [SchemaRow.EndOf(rewrite.Stage)], () => { });
+    }
+
+    /// <summary>Declares a table, renames it, and then writes to a table that an operation has created under the old name.</summary>
+    private void ReuseName(SimulatedNode leader)
+    {
+        const string renamed = "renamed";
+        if (_schema.Table(Reused) is not null)
+        {
+            Commit(leader, schema => Declaring.Renamed(schema, Reused, renamed), [], () =>
+            {
+                _rows[renamed] = _rows[Reused];
+                _rows.Remove(Reused);
+            });
+        }
+        else if (_schema.Table(renamed) is null)
+        {
+            Create(leader, Reused);
+        }
+        else
+        {
+            if (_reusedKeys.Count == 0) CommitAt(leader, new CommitRequest.Schema([new SchemaEdit.CreateTable(new TableSpec(new(Reused), "id", []))]));
+            var key = $"k{++_counter}";
+            if (CommitAt(leader, new CommitRequest.Local([Declaring.Put(Reused, key)], "me")) is CommitResult.Written) _reusedKeys.Add(key);
+            Assert.NotEmpty(_reusedKeys);
+        }
     }
 
     private void AlterOrdinary(SimulatedNode leader) => Commit(

@@ -69,7 +69,11 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
     {
         var theirs = other.Engine.Positions;
         var living = other.Engine.StoredTables.Where(table => table.DroppedAt is null).ToLookup(table => table.Definition.IsOfSql);
-        var tables = living[false].ToList().FindAll(Admit).ConvertAll(table => table.Definition.Name);
+
+        // A table that reuses a name must wait for the rename, or it would replace the renamed table.
+        var isEarly = living[false].ToLookup(table => other.Engine.Catalog.NameFreedAt(table.Definition)
+            > main.Engine.Catalog.Schema.Versions.GetValueOrDefault(TableDeclaration.RowKeyOf(table.Definition.Name.Value)));
+        var tables = isEarly[false].ToList().FindAll(Admit).ConvertAll(table => table.Definition.Name);
         var hasGap = !plan.Sources[0].State.IsWhole || Lacks(source, theirs.Floor);
 
         // No version is above its position, so what is new in the order of its origin lies behind this one.
@@ -84,7 +88,8 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
         // The declarations are united first, since they say which of the other node's tables are those here.
         var declared = living[true].Select(table => table.Definition).OrderBy(table => table.Name != HiddenTables.Schema)
             .Where(table => table.Declaration is null || main.Engine.Catalog.FindRows(table.Name)?.Began == table.Began).Select(table => table.Name);
-        foreach (var table in declared.Concat(tables).Where(table => hasGap || _byRows.Contains(table)))
+        var deferred = isEarly[true].Where(Admit).Select(table => table.Definition.Name);
+        foreach (var table in declared.Concat(tables).Concat(deferred).Where(table => hasGap || _byRows.Contains(table)))
             foreach (var portion in other.Rows(table))
             {
                 main.TakeBlobs(other, portion.Select(image => image.Row!.Value));

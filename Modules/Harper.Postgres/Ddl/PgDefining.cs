@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Permissions;
 using Harper.Core.Postgres;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
@@ -61,6 +62,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             var lowering = await PgLowering.OfAsync(_statement, _transaction.ContextOf(host), [.. portal.Prepared.Types], null).ConfigureAwait(false);
             var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering);
             edit(draft);
+            RefuseWiderGrants(database, draft);
             RenameInPlace(database, draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
             var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
@@ -167,6 +169,22 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>In PostgreSQL privileges move with a table, so nobody expects a rename to expose its rows.</summary>
+    private void RefuseWiderGrants(IDatabaseHandle database, SchemaDraft draft)
+    {
+        var changes = _transaction.Pending.Schema?.Changes ?? PendingSchema.None;
+        foreach (var (to, current) in draft.OldNames)
+        {
+            if (changes.CommittedNameOf(current) is not { } from || database.Engine.Catalog.Schema.Table(from) is null) continue;
+            foreach (var (name, role) in session.Parts.Roles())
+            {
+                if (!RenamedGrants.WouldGrow(role, database.Name, new TableName(from), new TableName(to))) continue;
+                throw PgError.Of("55000", $"renaming \"{from}\" to \"{to}\" would give role \"{name}\" more access to its rows: "
+                    + $"first use alter_role to grant the same permissions on \"{from}\", or to remove those on \"{to}\"");
+            }
+        }
+    }
+
     private void RenameInPlace(IDatabaseHandle database, SchemaDraft draft)
     {
         // Conflicts with the snapshot of a transaction are found by the names that tables have in it.
@@ -187,7 +205,8 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         _ when rows.Rewritten is not [] => LockMode.AccessExclusive,
         CreateIndex { IsConcurrent: true } when !rows.AddsValidUniqueIndex => LockMode.ShareUpdateExclusive,
         Drop { IsConcurrent: true } => LockMode.ShareUpdateExclusive,
-        Alter { Steps: [_, ..] steps } when steps.TrueForAll(step => step is PgAlteration.ValidateConstraint) => LockMode.ShareUpdateExclusive,
+        Alter { Steps: [_, ..] steps } when steps.TrueForAll(step => step is PgAlteration.ValidateConstraint) =>
+            rows.ValidatesUncommittedRows ? LockMode.ShareRowExclusive : LockMode.ShareUpdateExclusive,
         CreateIndex or Comment => LockMode.ShareRowExclusive,
         _ => LockMode.AccessExclusive,
     };

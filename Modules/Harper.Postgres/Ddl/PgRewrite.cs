@@ -43,7 +43,9 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var constraints = new PgConstraints(session.Parts, _database, _transaction.ContextOf(host));
         var validation = new RowValidation(draft, rows, constraints.Rows, engine.Catalog.Schema, version);
-        _transaction.Define(pending.Under(_database, validation.Run(pending.Schema!.Value.Changes), []));
+        var changes = validation.Run(pending.Schema!.Value.Changes);
+        var now = (session.Parts.Sql.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
+        _transaction.Define(pending.Under(_database, changes.WithValidationTime(now), []));
     }
 
     /// <summary>A deferred check knows its row by the present columns, so it cannot wait until they have changed.</summary>
@@ -61,6 +63,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
     {
         var pending = WithoutChecksOf(rows.Folded);
         var changes = pending.Schema?.Changes ?? PendingSchema.None;
+        foreach (var (to, from) in draft.OldNames) changes = changes.HavingRenamed(from, to);
         foreach (var change in rows.Defaulted) await StoreDefaultsAsync(change).ConfigureAwait(false);
         foreach (var change in rows.Rewritten)
         {

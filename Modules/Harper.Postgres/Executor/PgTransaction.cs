@@ -279,7 +279,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         await Restarts.RunAsync(parts, this, async reason =>
         {
             if (reason == RestartReason.LockBusy) await CheckDeferredAsync().ConfigureAwait(false);
-            else if (reason is not null) pending = await AgainAsync().ConfigureAwait(false);
+            else if (reason is not (null or RestartReason.IndexBuilding)) pending = await AgainAsync().ConfigureAwait(false);
             return await StoreAsync(pending, caller, isOptimistic: !pending.Deferred.Waiting.IsEmpty).ConfigureAwait(false);
         }, default).ConfigureAwait(false);
 

@@ -27,6 +27,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     private const long MaxRoundBytes = 2 << 20, MaxWaitingBytes = 64 << 20;
 
     private static readonly TimeSpan CatchUpDeadline = TimeSpan.FromSeconds(4), BeforeAskingMembers = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SlicePause = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiting> _waiting = [];
@@ -71,6 +72,13 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
             var verdict = await DecideOnceAsync(proposal, cancellation).ConfigureAwait(false);
             if (verdict.Result is not CommitResult.Rejected rejected || !IndexNotReady.Is(rejected) || database is null) return verdict;
             var left = CatchUpDeadline - Stopwatch.GetElapsedTime(began);
+            if (left > TimeSpan.Zero && proposal.Request.Writes[0].Table == HiddenTables.Schema)
+            {
+                // Each attempt of a schema change runs one slice of its scans.
+                await Task.Delay(SlicePause, cancellation).ConfigureAwait(false);
+                continue;
+            }
+
             if (!await database.WaitUntilAsync(() => !ReferenceEquals(database.Engine.Catalog, catalog), left, cancellation).ConfigureAwait(false))
                 return verdict;
         }

@@ -77,6 +77,9 @@ public sealed record AnnouncedOptions(
     /// <inheritdoc cref="Schema.TableDefinition.DroppedUpTo"/>
     internal double DroppedUpTo { get; init; }
 
+    /// <inheritdoc cref="Schema.DatabaseCatalog.NameFreedAt"/>
+    internal double NameFreedAt { get; init; }
+
     /// <inheritdoc cref="Schema.TableDefinition.UsedKeys"/>
     internal string? UsedKeys { get; init; }
 }

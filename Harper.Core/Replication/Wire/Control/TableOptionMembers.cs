@@ -77,6 +77,7 @@ internal static class TableOptionMembers
                 case "types": options = options with { NestedTypes = reader.Text(member) }; break;
                 case "ruled": options = options with { Ruled = reader.Time(member) }; break;
                 case "dropped": options = options with { DroppedUpTo = reader.Time(member) }; break;
+                case "nameFreed": options = options with { NameFreedAt = reader.Time(member) }; break;
                 case "usedKeys": options = options with { UsedKeys = reader.Text(member) }; break;
                 case "agreed": options = options with { AgreedSince = reader.Time(member) }; break;
                 case "residency": options = options with { Residency = reader.Text(member) }; break;
@@ -119,6 +120,7 @@ internal static class TableOptionMembers
             (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2) + (options.IsRouted ? 1 : 0) +
             (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0) + (options.AgreedSince > 0 ? 1 : 0) + (options.HasNoTopics ? 1 : 0) +
             (options.ResidencyLifts > 0 ? 1 : 0) + (options.DroppedUpTo > 0 ? 1 : 0) + (options.UsedKeys is null ? 0 : 1) +
+            (options.NameFreedAt > 0 ? 1 : 0) +
                (options.IsDeclared ? 1 : 0));
         to.Member("incarnation", options.Incarnation.ToString());
         to.Member("sealed", options.Sealed);
@@ -135,6 +137,7 @@ internal static class TableOptionMembers
         if (options.Derived is { } derived) to.Member("derived", derived);
         if (options.NestedTypes is { } types) to.Member("types", types);
         if (options.Ruled > 0) to.Member("ruled", options.Ruled);
+        if (options.NameFreedAt > 0) to.Member("nameFreed", options.NameFreedAt);
         if (options.DroppedUpTo > 0) to.Member("dropped", options.DroppedUpTo);
         if (options.UsedKeys is { } used) to.Member("usedKeys", used);
         if (options.AgreedSince > 0) to.Member("agreed", options.AgreedSince);

@@ -17,8 +17,9 @@ internal static class DeclaredEdits
         {
             // Of a declared table a peer tells only where its rows lie. Any other table that it announces counts if it is the successor of this one.
             if (announced.IsDeclared) return table?.Definition.Declaration?.Life.Began == announced.Born;
+            if (DeferredTables.Defer(group, announced)) return false;
             if (table?.Definition.Declaration is null) return true;
-            if (announced.DroppedUpTo < table.Definition.Born) return false;
+            if (announced.DroppedUpTo < Math.Max(table.Definition.Born, table.Definition.RenamedAt)) return false;
             SchemaFollowing.GiveWay(group, table, announced.DroppedUpTo);
             return true;
         }

@@ -115,7 +115,7 @@ internal sealed class DraftResolution
             if (result is CommitResult.Rejected { Reason: CommitRejection.TooLarge } && _transactions.Count > 0) break;
             results.Add(result);
 
-            // A later write that needs the new index would build all of it within this draft.
+            // A later write that needs the new index could only be refused in this draft.
             if (_schema?.Changed.Exists(changed => changed.Table.Builds.Any(build => !build.IsCommitted)) == true) break;
         }
 
@@ -133,6 +133,11 @@ internal sealed class DraftResolution
         catch (Exception malformed) when (MalformedChange.Is(malformed))
         {
             return new CommitResult.Rejected(CommitRejection.Malformed, $"The record cannot be read: {malformed.Message}");
+        }
+        finally
+        {
+            _group.Scans?.EndAttempt(_group.State);
+            _group.Scans = null;
         }
     }
 

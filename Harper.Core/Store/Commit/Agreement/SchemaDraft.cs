@@ -11,6 +11,11 @@ namespace Harper.Core.Commit;
 /// <summary>Judges at the leader the declarations that lead a transaction, and applies them, so that its rows are judged under the new schema.</summary>
 internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
 {
+    private double _validationTime;
+
+    /// <summary>The session's clock is ahead, and it may have skipped rows that have not expired here yet.</summary>
+    private TableDefinition? _expiring;
+
     public Stamp Stamp => stamp;
 
     /// <summary>The tables that it has declared, each as it was before; null: there was none of that name.</summary>
@@ -29,6 +34,8 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         foreach (var (row, write) in proposed.Zip(request.Writes))
             if ((write.Mode == WriteMode.Check ? RefuseChanged(new TableName(row.Table!), row.Seen) : Refuse(row)) is { } refusal) return refusal;
 
+        _validationTime = proposed[0].ValidationTime;
+        group.Scans = SchemaScans.For(group, request, stamp, mayPause: _validationTime > 0);
         var before = proposed.Select(row => row.Declaration is TableDeclaration ? new TableName(row.Table!) : default(TableName?)).OfType<TableName>()
             .Select(name => (Name: name, group.State.Tables.GetValueOrDefault(name)?.Definition)).ToList();
         var writes = request.Writes.Select((write, index) =>
@@ -41,6 +48,7 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
             if (row.Declaration is TableDeclaration declared) Satisfied[new TableName(row.Table!)] = SatisfiedBy(declared, row.ValidatedAt, next);
         foreach (var key in ForeignKeyLink.Around(next, before.Select(table => table.Name.Value)))
             if (key.IsEnforcedIn(earlier) || IsStillValid(key, proposed[0].ValidatedKeys)) ValidKeys.Add(key.Name);
+        if (_expiring is not null) return ConstrainedWrites.RefusalOf(IndexNotReady.Validating(_expiring));
         var declarations = writes.Take(proposed.Count).Where(write => write.Mode == WriteMode.Put);
         SchemaFollowing.Precede(group, declarations.Select(write => new Change(write.Table, write.Key, ChangeKind.Put, write.Value)), stamp);
         if (group.State.Schema.DanglingSince(earlier).FirstOrDefault() is { } missing)
@@ -112,15 +120,19 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
 
     private TableState? Find(string name) => group.State.Tables.GetValueOrDefault(new TableName(name));
 
-    /// <summary>Only the leader's clock says which rows have expired.</summary>
-    private bool HasLastingRows(string name, double validatedAt) => Find(name) is { Definition.Declaration.Life: var life } state
-        && Math.Max(state.Definition.Began, life.SwappedAt) <= validatedAt
-        && !Eviction.IsDue(group.State.Store, state, double.PositiveInfinity);
+    /// <summary>Whether the session has read the table that has this name now. Only the leader's clock says which of its rows have expired.</summary>
+    private bool HasLastingRows(string name, double validatedAt)
+    {
+        if (Find(name) is not { Definition.Declaration.Life: var life } table) return false;
+        if (_validationTime > group.Now && Eviction.IsDue(group.State.Store, table, _validationTime + Eviction.GraceMs(table)))
+            _expiring = table.Definition;
+        return Math.Max(table.Definition.Began, life.SwappedAt) <= validatedAt;
+    }
 
     private SchemaRow Stored(SchemaRow row, RecordKey key)
     {
         var earlier = group.State.Tables.TryGetValue(HiddenTables.Schema, out var rows) ? group.Find(rows, key).Current : null;
-        row = row with { ValidatedAt = 0, ValidatedKeys = null };
+        row = row with { ValidatedAt = 0, ValidatedKeys = null, ValidationTime = 0 };
         var namesakes = SchemaRow.Namesakes(row.Key).ToList();
         row = earlier is { Alive: true } ? row with { Seen = 0, Line = SchemaRow.LineOf(earlier.Value), IsFirst = SchemaRow.IsFirstIn(earlier.Value) }
             : row with { Seen = 0, Line = stamp.Version, IsFirst = namesakes is not [] && !namesakes.Exists(group.State.Schema.Versions.ContainsKey) };

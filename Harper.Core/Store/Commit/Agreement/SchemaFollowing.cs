@@ -87,6 +87,7 @@ internal static class SchemaFollowing
         if (now.Declaration is not TableDeclaration declared) End(group, name, version);
         else if (state.Tables.GetValueOrDefault(name)?.Definition.Declaration?.Life.Identity == declared.Life.Identity) Alter(group, present!, declared);
         else Begin(group, name, declared);
+        DeferredTables.Resume(group, name);
     }
 
     /// <summary>

@@ -74,18 +74,6 @@ internal static class TableRenames
             && !(isKnown && positions.Covers.Values.All(covered => covered.Allows(table.Name))));
     }
 
-    /// <summary>
-    /// A table that SQL has not declared is announced outside the log. On a node that lacks the rename, it would replace the renamed table and its rows.
-    /// </summary>
-    public static CommitResult.Rejected? RefuseFormerName(DatabaseState state, TableName name)
-    {
-        if (state.LastRenameAt == 0) return null;
-        var renamed = state.Tables.Values
-            .FirstOrDefault(table => table.Definition.Declaration?.Life.Renames?.Exists(rename => rename.From == name.Value) == true);
-        return renamed is null ? null : new(CommitRejection.InvalidSchema,
-            $"Table '{name}' was renamed to '{renamed.Name}', so only SQL can reuse its name: use CREATE TABLE, or choose another name");
-    }
-
     public static CommitResult.Rejected? RefuseOutdated(CommitGroup group, CopyCursor copy) =>
         group.State.LastRenameAt > 0 && MustRestart(copy, group.Positions, group.State.Tables.Values.Select(table => table.Definition))
             ? new(CommitRejection.Gap, "a table was renamed after the copy began, so the copy starts again")

@@ -103,26 +103,31 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
         throw SequenceCounter.Exhausted(declared);
     }
 
+    public override ConstraintScan ScanOf(TableDefinition table, string constraint, TableDefinition? parent = null) =>
+        group.Scans?.ScanOf(group, table, constraint, parent) ?? new();
+
     protected override IntentTable[] IntentsOn(TableDefinition table) =>
         Schema.IntentTables.IsEmpty ? [] : [.. IntentDraft.TablesOn(group.State, table.Name).Select(one => new IntentTable(one.Definition, Blocks: true))];
 
     protected override TableDefinition WithCompleteIndexes(TableDefinition table) =>
         table.Hiding(group.State.Tables[table.Name].Builds.RemoveAll(static build => build.IsComplete));
 
-    /// <summary>A transaction cannot wait for an index that it declares itself.</summary>
+    /// <summary>Nobody else builds an index that the transaction declares itself.</summary>
     protected override bool OnIncompleteIndex(TableDefinition table)
     {
-        IndexBuilding.Complete(group.State, group.State.Tables[table.Name], static build => !build.IsCommitted);
+        group.Scans?.BuildIndexes(group, group.State.Tables[table.Name]);
         return true;
     }
 
     protected override (IReadOnlyList<RowForm> Forms, RecentRows Index) Written(TableDefinition table) => FormsOf(table);
 
-    protected override IEnumerable<KeyedRow> Stored(TableDefinition table)
+    protected override IEnumerable<KeyedRow> Stored(TableDefinition table) => StoredFrom(table, []);
+
+    protected override IEnumerable<KeyedRow> StoredFrom(TableDefinition table, byte[] firstKey)
     {
         var (prefix, shapes) = (StoreKeys.Table(table.Id), group.State.Tables[table.Name].Shapes);
         using var cursor = group.State.Store.Cursor(Family.Rows);
-        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        for (cursor.Seek([.. prefix, .. firstKey]); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             var key = new RecordKey(cursor.Key[StoreKeys.TablePrefix..].ToArray());
             if (Seen(table, key, RowCodec.Read(cursor.Value.ToArray(), shapes)) is { } record) yield return new KeyedRow(key, record);

@@ -15,7 +15,7 @@ namespace Harper.Core.Commit;
 internal static class IndexBuilding
 {
     /// <summary>Work is measured in bytes of entries. A slice covers about 1,000 small rows, and the declaring commit ten times as many.</summary>
-    private const int SliceCost = 200_000, InlineCost = 2_000_000, InlineRows = 10_000;
+    public const int SliceCost = 200_000, InlineCost = 2_000_000, InlineRows = 10_000;
 
     /// <summary>What reading a row costs in that measure.</summary>
     private const int RowCost = 100, RowBytesPerCost = 8;
@@ -34,19 +34,14 @@ internal static class IndexBuilding
     public static void FillSlice(DatabaseState state, TableState table, IndexBuild build) =>
         Fill(state, table, build, build.IndexIn(table.Definition)!, SliceCost);
 
-    /// <summary>Completes backfills at once, for a request that needs their indexes and cannot wait outside the writer.</summary>
-    public static void Complete(DatabaseState state, TableState table, Func<IndexBuild, bool> isNeeded)
+    /// <summary>Completes a backfill at once, for a request that needs the index and cannot wait outside the writer.</summary>
+    public static void Complete(DatabaseState state, TableState table, AttributeDefinition attribute)
     {
         foreach (var build in table.Builds)
         {
-            if (!isNeeded(build) || build.IndexIn(table.Definition) is not { } index || TypedIndex.Is(index)) continue;
+            if (!build.IsOf(attribute) || build.IndexIn(table.Definition) is not { } index) continue;
             while (!build.IsComplete) Fill(state, table, build, index, InlineCost);
         }
-    }
-
-    public static void Complete(DatabaseState state, TableState table, AttributeDefinition attribute)
-    {
-        if (!table.Builds.IsEmpty) Complete(state, table, build => build.IsOf(attribute));
     }
 
     /// <summary>Removes the entries of those of the attributes that have no index now.</summary>
@@ -68,8 +63,10 @@ internal static class IndexBuilding
     {
         var state = group.State;
         var range = StoreKeys.Attribute(build.IsDeclared ? DeclaredIndex.SpaceOf(table.Id) : table.Id, build.Id);
-        using (var batch = state.Store.CreateBatch())
+        var isResumed = SchemaScans.Resumes(group, table, build);
+        if (!isResumed)
         {
+            using var batch = state.Store.CreateBatch();
             batch.DeleteRange(Family.Index, range, StoreKeys.After(range));
             state.Store.Write(batch, sync: false);
         }
@@ -80,7 +77,7 @@ internal static class IndexBuilding
         {
             while (!build.IsComplete) Fill(state, table, build, index, InlineCost, surveyor);
         }
-        else if (table.Rows <= InlineRows)
+        else if (table.Rows <= InlineRows && !isResumed)
         {
             Fill(state, table, build, index, InlineCost, surveyor);
         }

@@ -140,6 +140,8 @@ internal static class CopyResolution
                 continue;
             }
 
+            // The copy began before the table was created, so the log brings its rows.
+            if (DeferredTables.Owns(group.State, copied.Change.Table, copied.Stamp.Version)) continue;
             try
             {
                 var stamp = copied.Stamp;

@@ -35,6 +35,7 @@ internal static class RemoteResolution
         if (request.Via != origin && complete) ShareTracking.OnRelayed(group.State, transaction.Stamp);
 
         if (complete && GapBefore(group, request) is { } gap) return gap;
+        if (DeferredTables.RefuseEarly(group.State, request) is { } early) return early;
 
         // A decided version has the time of the majority, and the next decision builds on it, also on a node whose clock is behind.
         if (version > group.Now + group.State.Settings.MaxClockAheadMs && !Agreement.AgreedOrigin.Is(origin)) return TooEarly(group, request);

@@ -63,7 +63,6 @@ internal static class SchemaResolution
         if (group.State.Tables.ContainsKey(spec.Name))
             return new(CommitRejection.TableExists, $"Table '{spec.Name}' already exists in database '{group.State.Name}'");
         if (Invalid(spec) is { } invalid) return invalid;
-        if (TableRenames.RefuseFormerName(group.State, spec.Name) is { } former) return former;
         TableChanges.MakeAnew(group, spec, declared: spec.SchemaDefined);
         return null;
     }
@@ -76,7 +75,6 @@ internal static class SchemaResolution
         spec = TableRules.WithRowsOfFile(group, RenameEdits.Take(group, spec));
         if (!group.State.Tables.TryGetValue(spec.Name, out var table))
         {
-            if (TableRenames.RefuseFormerName(group.State, spec.Name) is { } former) return former;
             TableChanges.MakeAnew(group, spec, declared: true);
             return null;
         }

@@ -15,6 +15,9 @@ internal sealed class PendingSchema
     /// <summary>The tables from which it has rewritten rows, each with the version at which it began to read them.</summary>
     private ImmutableDictionary<string, double> _read = [];
 
+    /// <summary>For each name that a rename has taken or freed, the committed name of the table that has it now; null: there is no such table.</summary>
+    private ImmutableDictionary<string, string?> _committedNames = [];
+
     /// <summary>
     /// Encoders are kept for each definition, so the statements of a transaction should get the same ones. Copies inherit it, and so a long migration
     /// derives only what each statement has changed.
@@ -25,8 +28,14 @@ internal sealed class PendingSchema
     {
     }
 
-    private PendingSchema(PendingSchema other) =>
+    private PendingSchema(PendingSchema other)
+    {
         (_rows, _read, _last, ValidatedKeys, Intents) = (other._rows, other._read, other._last, other.ValidatedKeys, other.Intents);
+        (_committedNames, ValidationTime) = (other._committedNames, other.ValidationTime);
+    }
+
+    /// <inheritdoc cref="SchemaRow.ValidationTime"/>
+    private double ValidationTime { get; init; }
 
     /// <summary>By <see cref="ForeignKeyLink.Signature"/>: the version at which the stored rows satisfied a foreign key.</summary>
     public ImmutableDictionary<string, double> ValidatedKeys { get; private init; } = [];
@@ -37,7 +46,8 @@ internal sealed class PendingSchema
     public OwnIntents? Intents { get; private init; }
 
     /// <summary>They come first in the transaction. The leader refuses all of it if another one has changed the same declarations.</summary>
-    public IEnumerable<LocalWrite> Writes => _rows.Values.Select((row, place) => (place == 0 ? row with { ValidatedKeys = ValidatedKeys } : row).ToWrite())
+    public IEnumerable<LocalWrite> Writes => _rows.Values
+        .Select((row, place) => (place == 0 ? row with { ValidatedKeys = ValidatedKeys, ValidationTime = ValidationTime } : row).ToWrite())
         .Concat(Staged.Select(table => table.Life.Stage!).Where(stage => !HiddenTables.HoldsIntents(new TableName(stage))).Select(SchemaRow.EndOf))
         .Concat(Intents?.Writes ?? [])
         .Concat(_read.Select(table => SchemaRow.Unchanged(table.Key, table.Value)));
@@ -105,6 +115,14 @@ internal sealed class PendingSchema
     /// <summary>Makes the commit depend on a table having the rows that it had at a version.</summary>
     public PendingSchema HavingRead(string table, double version) =>
         _read.ContainsKey(table) ? this : new(this) { _read = _read.Add(table, version) };
+
+    public PendingSchema WithValidationTime(double now) => new(this) { ValidationTime = now };
+
+    /// <summary>The name that a table had before the transaction renamed it; null: the transaction has created it under a freed name.</summary>
+    public string? CommittedNameOf(string table) => _committedNames.GetValueOrDefault(table, table);
+
+    public PendingSchema HavingRenamed(string from, string to) =>
+        new(this) { _committedNames = _committedNames.SetItem(to, CommittedNameOf(from)).SetItem(from, null) };
 
     public PendingSchema With(OwnIntents intents) => new(this) { Intents = intents };
 

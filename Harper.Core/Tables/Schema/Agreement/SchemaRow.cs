@@ -13,6 +13,7 @@ namespace Harper.Core.Schema;
 internal sealed record SchemaRow(string Key, Declaration? Declaration, double Seen = 0)
 {
     private const string Declared = "declaration", SeenAt = "seen", LineAt = "line", First = "first", Validated = "validated", Keys = "foreign_keys";
+    private const string Time = "validation_time";
 
     private static readonly ShapeCache Shapes = new(8);
     private static readonly string[] Relations = ["table", "view", "sequence"];
@@ -28,6 +29,12 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
 
     /// <summary>In the first row of a proposal: <see cref="PendingSchema.ValidatedKeys"/>.</summary>
     public IReadOnlyDictionary<string, double>? ValidatedKeys { get; init; }
+
+    /// <summary>
+    /// In the first row of a proposal: the session's clock after its last validation, which has skipped the rows that had expired by then. 0: the
+    /// session runs an earlier release, and will not repeat a proposal that the leader validates in slices.
+    /// </summary>
+    public double ValidationTime { get; init; }
 
     /// <summary>The table that a row of this key declares; null: it declares something else.</summary>
     public string? Table => Key.StartsWith("table/", StringComparison.Ordinal) ? Key["table/".Length..] : Key is ['~', .. var stage] ? stage : null;
@@ -51,6 +58,7 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
     {
         Line = LineOf(record),
         IsFirst = IsFirstIn(record),
+        ValidationTime = RecordReader.TryFind(record, Time, out var time) ? new ValueReader(time).ReadNumber() : 0,
         ValidatedKeys = RecordReader.TryFind(record, Keys, out var keys)
             ? JsonSerializer.Deserialize<Dictionary<string, double>>(new ValueReader(keys).ReadText()) : null,
         ValidatedAt = RecordReader.TryFind(record, Validated, out var validated) ? new ValueReader(validated).ReadNumber() : 0,
@@ -88,6 +96,7 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         if (Seen > 0) record.SetNumber(SeenAt, Seen);
         if (ValidatedAt > 0) record.SetNumber(Validated, ValidatedAt);
         if (ValidatedKeys is { Count: > 0 }) record.SetText(Keys, JsonSerializer.Serialize(ValidatedKeys));
+        if (ValidationTime > 0) record.SetNumber(Time, ValidationTime);
         if (Line > 0) record.SetNumber(LineAt, Line);
         if (IsFirst) record.SetNumber(First, 1);
         var mode = Declaration is null && Table is { } table && HiddenTables.IsStage(table) ? WriteMode.Delete : WriteMode.Put;

@@ -71,8 +71,23 @@ internal sealed class RowConsequences
     public bool AddsValidUniqueIndex => Changed.Exists(change => change.After.Indexes.Any(index =>
         index is { IsUnique: true, IsValid: true } && change.Before?.Indexes.Any(old => old.Name == index.Name) != true));
 
-    /// <summary>The tables whose rows must stay while foreign keys rely on them that are new, or whose columns get new values.</summary>
-    public IEnumerable<string> Related =>
+    /// <summary>The leader then validates again in slices, which concurrent writes would restart.</summary>
+    public bool ValidatesUncommittedRows => Related.Concat(Changed.Select(change => change.After.Name))
+        .Any(name => Written.Contains(name) || _draft.Schema.Table(name) is { Life.Began: 0 });
+
+    /// <summary>The tables whose rows must not change between the validation of a foreign key and the commit.</summary>
+    public IEnumerable<string> Related => OfChangedKeys.Concat(OfWrittenKeys);
+
+    /// <summary>A rewrite preserves a foreign key only if the transaction has written to neither of its tables.</summary>
+    private IEnumerable<string> OfWrittenKeys =>
+        from change in Rewritten
+        let children = _draft.Schema.ReferencesTo(change.After.Name).Select(reference => reference.Child.Name)
+        from other in change.After.ForeignKeys.Select(key => key.Table).Concat(children)
+        where Written.Contains(change.Before!.Name) || Written.Contains(other)
+        select other;
+
+    /// <summary>The tables of foreign keys that are new, or whose columns get new values.</summary>
+    private IEnumerable<string> OfChangedKeys =>
         from change in _all
         from key in change.After.ForeignKeys
         where change.Before?.ForeignKeys.Contains(key) != true || IsRecomputed(change.After.Name, key)

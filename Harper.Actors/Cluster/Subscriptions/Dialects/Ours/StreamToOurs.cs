@@ -131,6 +131,10 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     private void AnnounceAttributes(DatabaseCatalog catalog)
     {
         var grown = Core.Routing.RoutedShare.Grown(_written, catalog);
+
+        // A peer that lacks a rename must hear of the next table of that name before it gets any of its rows.
+        if (catalog.HasRenamedTables)
+            grown = [.. grown, .. catalog.Tables.Values.Where(table => catalog.NameFreedAt(table) > 0 && _written?.Find(table.Name)?.Id != table.Id)];
         _written = catalog;
         if (grown.Count == 0) return;
         var tables = SchemaAnnouncement.Of(catalog, Work.Plan.Filter, withOptions: true).RemoveAll(table => !grown.Exists(each => each.Name == table.Table));
