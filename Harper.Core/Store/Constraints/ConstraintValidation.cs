@@ -49,7 +49,7 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
         && old.Parts.Select(part => (part.Column, part.Expression?.Text)).SequenceEqual(index.Parts.Select(part => (part.Column, part.Expression?.Text)));
 
     private static bool Implies(ForeignKeyDeclaration old, ForeignKeyDeclaration key) =>
-        old.IsValid && (old.Table, old.MatchesFully) == (key.Table, key.MatchesFully)
+        old.IsValid && (old.Table, old.MatchesFully, old.TrimmedColumns) == (key.Table, key.MatchesFully, key.TrimmedColumns)
         && old.Columns.SequenceEqual(key.Columns) && old.ParentColumns.SequenceEqual(key.ParentColumns);
 
     private void ValidateRows(TableDefinition table, List<ColumnDeclaration> required, List<CheckDeclaration> checks)

@@ -8,22 +8,26 @@ using Harper.Core.Values;
 namespace Harper.Core.Constraints;
 
 /// <summary>The columns or expressions by whose values a constraint finds rows of a table.</summary>
-internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart> parts)
+/// <param name="trimmed">A bit for each column whose trailing spaces do not count.</param>
+internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart> parts, int trimmed = 0)
 {
     /// <summary>Begins the recipe of an index whose entries are digests of such values.</summary>
     private const string DigestRecipe = "digest-1 ";
 
     private const int DigestBytes = 16;
 
+    private static readonly ColumnType Unpadded = new(TypeFamily.Char);
+
     public ImmutableArray<IndexPart> Parts => parts;
 
-    /// <summary>Of each part; null: it is an expression.</summary>
-    public ImmutableArray<ColumnType?> Types { get; } = [.. parts.Select(part => part.Column is { } name ? table.Find(name)!.Type : null)];
+    /// <summary>Of each part; null: it is an expression or is trimmed, so no index of stored values serves it.</summary>
+    public ImmutableArray<ColumnType?> Types { get; } =
+        [.. parts.Select((part, place) => part.Column is { } name && !HasBit(trimmed, place) ? table.Find(name)!.Type : null)];
 
     /// <summary>Names all that its values depend on.</summary>
     public string Recipe => field ??= DigestRecipe + string.Join('\0', parts.Select(part =>
         $"{part.Expression?.Text} of {string.Join(',', part.Reads.Select(name => $"{name} {table.Find(name)?.Type.Spelling}"))}"))
-        + (MayHoldJsonb ? "\0jsonb-2" : "");
+        + (MayHoldJsonb ? "\0jsonb-2" : "") + (trimmed == 0 ? "" : $"\0trimmed {trimmed:x}");
 
     /// <summary>Before 0.4.0 the digests of equal jsonb values could differ. Another recipe has such an index rebuilt.</summary>
     public bool MayHoldJsonb => parts.Any(part => part.Expression?.Text.Contains("jsonb", StringComparison.OrdinalIgnoreCase) == true
@@ -31,15 +35,16 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
 
     public static RowLookup Of(TableDeclaration table, ImmutableArray<string> columns) => new(table, [.. columns.Select(name => new IndexPart(name))]);
 
+    public static RowLookup Of(TableDeclaration child, ForeignKeyDeclaration key) =>
+        new(child, [.. key.Columns.Select(name => new IndexPart(name))], key.TrimmedColumns ?? 0);
+
     public static bool IsOfDigests(DeclaredIndex index) => index.Recipe.StartsWith(DigestRecipe, StringComparison.Ordinal);
 
-    /// <summary>The unique indexes of a table for which no index of stored values serves, such as one on <c>lower(email)</c>.</summary>
+    /// <summary>The unique indexes and foreign keys for which no index of stored values serves, such as one on <c>lower(email)</c>.</summary>
     public static IEnumerable<RowLookup> NeedingDigests(TableDeclaration? table) =>
-        from index in table?.Indexes ?? []
-        where index.Role != IndexRole.Plain
-        let lookup = new RowLookup(table!, index.Parts)
-        where !lookup.Types.All(IsIndexable)
-        select lookup;
+        table is null ? [] : table.Indexes.Where(index => index.Role != IndexRole.Plain).Select(index => new RowLookup(table, index.Parts))
+            .Concat(table.ForeignKeys.Where(key => key.TrimmedColumns is not null).Select(key => Of(table, key)))
+            .Where(lookup => !lookup.Types.All(IsIndexable));
 
     /// <summary>Whether an index of stored values finds all that equal a value of the type.</summary>
     public static bool IsIndexable(ColumnType? type) => type is { HasOneForm: true, Family: not TypeFamily.Bytea };
@@ -52,8 +57,11 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
     }
 
     /// <summary>An index that is yet to be built. No attribute has its name, so no search plans with it.</summary>
-    public DeclaredIndex IndexOfDigests() =>
-        new(0, [$"/unique({string.Join(", ", parts.Select(part => part.Column ?? part.Expression!.Text))})"], Recipe, IsOwn: false);
+    public DeclaredIndex IndexOfDigests()
+    {
+        var names = string.Join(", ", parts.Select(part => part.Column ?? part.Expression!.Text));
+        return new(0, [trimmed == 0 ? $"/unique({names})" : $"/references({names})"], Recipe, IsOwn: false);
+    }
 
     public ReadOnlyMemory<byte>[] ValuesOf(in EncodedRecord row, IExpressions expressions)
     {
@@ -80,7 +88,7 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
     public RecordKey IdentityOf(ReadOnlyMemory<byte>[] values)
     {
         var identity = new ByteBuilder(32);
-        for (var place = 0; place < values.Length; place++) StoredValues.Append(identity, Types[place], values[place]);
+        for (var place = 0; place < values.Length; place++) StoredValues.Append(identity, Types[place], Compared(values, place));
         return new RecordKey(identity.WrittenMemory);
     }
 
@@ -103,10 +111,17 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
         var own = new ReadOnlyMemory<byte>[values.Length];
         for (var place = 0; place < own.Length; place++)
         {
-            if (StoredValues.Converted(values[place], other.Types[place]!, Types[place]!) is not { } converted) return null;
+            if (StoredValues.Converted(other.Compared(values, place), other.ColumnTypeAt(place), ColumnTypeAt(place)) is not { } converted) return null;
             own[place] = converted;
         }
 
         return own;
     }
+
+    private static bool HasBit(int bits, int place) => ((bits >> place) & 1) != 0;
+
+    private ColumnType ColumnTypeAt(int place) => Types[place] ?? table.Find(parts[place].Column!)!.Type;
+
+    private ReadOnlyMemory<byte> Compared(ReadOnlyMemory<byte>[] values, int place) =>
+        HasBit(trimmed, place) ? StoredValues.Fitted(Unpadded, values[place]) ?? values[place] : values[place];
 }

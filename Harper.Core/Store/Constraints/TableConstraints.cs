@@ -34,7 +34,7 @@ internal sealed class Reference(ForeignKeyDeclaration key, TableDefinition child
 
     public TableDefinition Parent => parent;
 
-    public RowLookup InChild { get; } = RowLookup.Of(child.Declaration!, key.Columns);
+    public RowLookup InChild { get; } = RowLookup.Of(child.Declaration!, key);
 
     public RowLookup InParent { get; } = RowLookup.Of(parent.Declaration!, key.ParentColumns);
 }

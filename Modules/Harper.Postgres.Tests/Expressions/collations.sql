@@ -27,3 +27,16 @@ SELECT name COLLATE "C" FROM town ORDER BY name COLLATE "C" DESC
 SELECT id COLLATE "C" FROM town
 CREATE TABLE wrong (n int COLLATE "C")
 SELECT name COLLATE "C" || code COLLATE "POSIX" FROM town
+SELECT upper('é' COLLATE pg_catalog."C")
+SELECT 'a' COLLATE nope."C"
+SELECT 'a' COLLATE public."C"
+CREATE TABLE wrong (w text COLLATE nope."C")
+CREATE TABLE wrong (w text CHECK (w COLLATE nope."C" > 'a'))
+ALTER TABLE shout ALTER word TYPE text COLLATE public."C"
+CREATE INDEX ON shout (word COLLATE nope."C")
+CREATE INDEX ON town (id COLLATE "C")
+CREATE INDEX ON town ((id COLLATE "C"))
+CREATE INDEX ON town ((id + 1) COLLATE "C")
+CREATE INDEX ON town (lower(name) COLLATE pg_catalog."C" DESC)
+CREATE VIEW ascii AS SELECT word COLLATE "C" FROM shout
+CREATE OR REPLACE VIEW ascii AS SELECT word FROM shout

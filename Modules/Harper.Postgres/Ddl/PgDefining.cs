@@ -66,8 +66,8 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             RenameInPlace(database, draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
             var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
-            if (rows.AddsCollatedExpression && !session.Parts.Data.AllKnowOnlineSchemas)
-                throw PgError.NotServed("a stored expression with a collation while a member may run a release before 0.4.0", "upgrade and connect all nodes");
+            if (rows.FeatureNeedingUpgrade is { } feature && !session.Parts.Data.AllKnowOnlineSchemas)
+                throw PgError.NotServed($"{feature} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             if (rows.Names.Any()) _transaction.Pending.AdmitDefinition(database.Name);
             if (await LockAsync(database.Name, rows, cancellation).ConfigureAwait(false)) continue;
             if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, cancellation).ApplyAsync(rows).ConfigureAwait(false);
@@ -100,6 +100,12 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         using var host = session.HostOf(_statement, _cancellation);
         var catalog = _transaction.ContextOf(host).Catalog;
         var named = maintain.Objects.ConvertAll(path => catalog.FindRelation(path) ?? throw catalog.Missing(path));
+        foreach (var (relation, columns) in named.Zip(maintain.Columns))
+        {
+            if (columns.Find(name => name.Among([.. relation.Shape], column => column.Name) is []).Value is { } missing)
+                throw PgError.Of("42703", $"column \"{missing}\" of relation \"{relation.Name}\" does not exist");
+        }
+
         if (!maintain.IsFull) return [];
         return [.. named is [] ? catalog.Tables : named.OfType<PgTable>()];
     }

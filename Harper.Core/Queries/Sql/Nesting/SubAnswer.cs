@@ -1,3 +1,4 @@
+using Harper.Core.Operations;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Keeping;
 using Harper.Core.Sql.Planning;
@@ -35,6 +36,17 @@ internal abstract class SubAnswer(RowRoom room)
 
     /// <returns>Whether a further row could change the answer.</returns>
     protected abstract bool Add(object?[] row);
+
+    /// <summary>As in PostgreSQL, the error of a subquery is raised only where its result is used.</summary>
+    public sealed class Failed(OperationError error, RowRoom room) : SubAnswer(room)
+    {
+        /// <summary>About the bytes of an exception with its stack trace.</summary>
+        public const int Size = 2048;
+
+        public override object? For(object?[] compared) => throw error;
+
+        protected override bool Add(object?[] row) => false;
+    }
 
     private sealed class OneValue(int at, RowRoom room) : SubAnswer(room)
     {

@@ -1,3 +1,4 @@
+using Harper.Core.Operations;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
@@ -114,7 +115,17 @@ internal sealed class SubSelect : ILateValue
         if (_bytes > _state.Run.Host.StepBytes / 4 || (_bytes > _state.Run.Host.StepBytes / 16 && !_state.Kept.HasRoomFor(_bytes))) Forget();
         var answer = _begin();
         _outer.Values = _wanted;
-        await answer.FillAsync(_rows, _state).ConfigureAwait(false);
+        try
+        {
+            await answer.FillAsync(_rows, _state).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (_state.Run.IsTyped && DeferredErrors.CanDefer(error))
+        {
+            answer.Clear();
+            answer = new SubAnswer.Failed(error, _state.Kept);
+            answer.Hold(SubAnswer.Failed.Size);
+        }
+
         answer.Hold(SqlValue.Size(_wanted) + 128);
         _bytes += answer.Bytes;
         _answers[_wanted] = answer;

@@ -108,6 +108,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
             return Slot((_slots ??= new(ReferenceEqualityComparer.Instance))[call] = aggregate?.Invoke(call)
                 ?? throw run.Text.Invalid(call.At, $"{call.Name} can stand in SELECT, HAVING and ORDER BY, and not within another aggregate"));
         if (call.Distinct) throw run.Text.Invalid(call.At, "DISTINCT belongs into an aggregate of one value");
+        if (DeferredErrors.IsCatch(call)) return DeferredErrors.Caught(Of(call.Arguments[0]));
         if (call.Function?.Specialize?.Invoke(call) is { } cheaper) return OfCall(cheaper);
         if (call is { IsComparison: true, Name: not ("=" or "IN") }) CheckTypes(call);
         return (call.Name, call.Arguments) switch

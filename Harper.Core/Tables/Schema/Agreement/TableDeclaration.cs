@@ -45,7 +45,7 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     internal bool HasGenerated => Columns.Any(column => column.Generated is not null);
 
     /// <summary>Release 0.3.0 would misread the declaration.</summary>
-    internal bool HasOnlineChanges => HasMissingValues || HasCollatedExpressions || Indexes.Any(index => !index.IsValid);
+    internal bool HasOnlineChanges => HasMissingValues || HasCollatedExpressions || HasTrimmedReferences || Indexes.Any(index => !index.IsValid);
 
     /// <summary>The expressions of its checks, indexes and generated columns.</summary>
     internal IEnumerable<DeclaredExpression> Expressions => Indexes.SelectMany(index => index.Parts.Select(part => part.Expression).Append(index.Where))
@@ -54,6 +54,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     /// <summary>Releases before 0.4.0 ignore collations, so they could compute other index entries and generated values.</summary>
     internal bool HasCollatedExpressions => Expressions.Any(expression => expression.Columns.Any(name => Find(name)?.Collation is not null)
         || expression.Text.Contains(DeclaredExpression.CollationSchema, StringComparison.Ordinal));
+
+    internal bool HasTrimmedReferences => ForeignKeys.Any(key => key.TrimmedColumns is not null);
 
     internal bool HasMissingValues => Columns.Any(column => column.MissingValue is not null);
 

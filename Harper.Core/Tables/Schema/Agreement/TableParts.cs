@@ -95,6 +95,9 @@ internal sealed record IndexDeclaration(string Name, IndexRole Role, ImmutableAr
 
     public string? Comment { get; init; }
 
+    /// <summary>The comment on the index of a constraint, whose own is <see cref="Comment"/>.</summary>
+    public string? IndexComment { get; init; }
+
     /// <summary>Null: the index is valid.</summary>
     public IndexPhase? Phase { get; init; }
 
@@ -122,6 +125,9 @@ internal sealed record ForeignKeyDeclaration(string Name, ImmutableArray<string>
     public ReferentialAction OnUpdate { get; init; }
 
     public bool MatchesFully { get; init; }
+
+    /// <summary>A bit for each varchar or text column that references a char, and so is compared without its trailing spaces.</summary>
+    public int? TrimmedColumns { get; init; }
 
     public Deferral Deferral { get; init; }
 

@@ -21,11 +21,24 @@ internal sealed record Collation(string Name, bool IsExplicit)
     /// <summary>Returns null for the default, which gives way to any other collation.</summary>
     public static Collation? Implicit(string? name) => name is null or Default ? null : new(name, IsExplicit: false);
 
-    public static string Checked(string name, int at) => Array.Exists(All, known => known.Name == name) ? name
-        : throw PgError.NotServed($"COLLATE \"{SqlText.Short(name)}\"", "strings sort by code point, so use \"C\" or \"default\"", at);
-
-    public static void Require(PgType type, int at)
+    /// <summary>A schema that has no collations stays in the name, for <see cref="Require"/> to reject.</summary>
+    public static string NameOf(PgName[] path, int at)
     {
+        var name = path[^1].Value;
+        if (!Array.Exists(All, known => known.Name == name))
+            throw PgError.NotServed($"COLLATE \"{SqlText.Short(name)}\"", "strings sort by code point, so use \"C\" or \"default\"", at);
+        return path is [_] or [.., { Value: PgCatalog.Own or Schema.DeclaredExpression.CollationSchema }, _] ? name : $"{path[^2].Value}.{name}";
+    }
+
+    public static void Require(string name, PgType type, PgCatalog catalog, int at)
+    {
+        if (name.LastIndexOf('.') is >= 0 and var dot)
+        {
+            // This fails if the schema does not exist.
+            _ = catalog.OidOf(PgNames.Quoted(name[..dot]), PgType.Regnamespace);
+            throw PgError.Of("42704", $"collation \"{SqlText.Short(name)}\" for encoding \"UTF8\" does not exist", at);
+        }
+
         if (!AppliesTo(type)) throw PgError.Mismatch($"collations are not supported by type {type}", at);
     }
 

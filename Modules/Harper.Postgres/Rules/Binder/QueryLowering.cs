@@ -13,6 +13,7 @@ internal sealed class QueryLowering(PgScope scope)
     /// <param name="onFirst">Is told the first part of a UNION, which gives a recursion its types.</param>
     public Lowered Lower(PgQuery query, Action<Lowered>? onFirst = null) => _statement.Nested(() =>
     {
+        var volatileCalls = _statement.VolatileCalls;
         var (inner, with) = With(query.With);
         var locking = query.Locking is [] ? null : new LockLowering(inner, query);
         var lowered = query switch
@@ -26,6 +27,7 @@ internal sealed class QueryLowering(PgScope scope)
         if (locking is null && TryDeferPage(query, most, skipped)) return lowered with { Query = lowered.Query with { With = with } };
         var (limit, offset) = PageOf(most, skipped);
         lowered = locking?.Around(lowered, limit + (offset ?? 0)) ?? lowered;
+        if (_statement.VolatileCalls > volatileCalls) lowered = lowered with { IsVolatile = true };
         var paged = lowered.Query with { With = with, Limit = limit, Offset = offset ?? 0 };
         if (_statement is { VolatileCalls: 0, LockCalls: 0 }) paged = LimitPushdown.Apply(paged);
         return lowered with { Query = locking is null && query is PgQuery.Select { Where: var where } ? LateralRows.Page(paged, where, _statement) : paged };
@@ -43,6 +45,8 @@ internal sealed class QueryLowering(PgScope scope)
             var whole = new QueryLowering(common.MayRecur ? later : inner).Lower(common.Query, first => known = first);
             if (isRead && known!.Columns.Zip(whole.Columns).Any(pair => pair.First.Type != pair.Second.Type))
                 throw PgError.Mismatch($"recursive query \"{common.Name}\" has other types in its non-recursive term than overall", common.At);
+            if (isRead && IsOuterJoined(whole.Query, name))
+                throw PgError.Of("42P19", $"recursive reference to query \"{common.Name}\" must not appear within an outer join", common.At);
             if (common.Columns.Count > whole.Columns.Count)
                 throw PgError.Of("42P10", $"WITH query \"{common.Name}\" has fewer columns than the {common.Columns.Count} specified", common.At);
             if (!isRead && !common.IsMaterialized) whole = DeferredColumns.Apply(whole, _statement);
@@ -99,6 +103,15 @@ internal sealed class QueryLowering(PgScope scope)
             yield return next;
         }
     }
+
+    /// <summary>Whether an outer join may put nulls in place of the rows of a WITH query.</summary>
+    private static bool IsOuterJoined(SelectStatement query, string name) => query.From.Where((source, place) => source.Rows switch
+    {
+        Compound union => union.Parts.Exists(part => IsOuterJoined(part.Query, name)),
+        null when source.Table.Value == name && !source.HasDatabase =>
+            source.Join.HasFlag(JoinKind.Left) || query.From.Skip(place + 1).Any(later => later.Join.HasFlag(JoinKind.Right)),
+        _ => false,
+    }).Any();
 
     private static Lowered Ordered(PgScope inner, PgQuery query, Lowered rows)
     {

@@ -48,6 +48,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
             GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents.Concat(StoredTerms.BehindGroup(key)))],
         };
         if (keys.Count > 0) query.GroupBy.AddRange(tables.Uses.SelectMany(table => DeterminedColumns(table.Use, keys)));
+        if (keys.Count > 0 && outer.Uses is { } uses)
+            NoteKeyDependencies(uses, tables, keys, [having, .. query.Items.Select(item => item.Value), .. order.Select(term => term.Value.Value)]);
 
         // HAVING alone makes one group, whatever the rows are.
         if (having is not null && keys is [] && order is [] && _lists is [] && IsFixed(having) && outputs.TrueForAll(output => IsFixed(output.Value.Value)))
@@ -80,6 +82,22 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
             .Where(column => column.Table[0] == use.Alias).Select(column => column.Name).ToHashSet();
         if (grouped.Contains(use.Used[0]) || !primary.Parts.All(part => grouped.Contains(part.Column))) return [];
         return use.Used.Skip(1).Where(name => !grouped.Contains(name)).Select(use.Stored);
+    }
+
+    private static void NoteKeyDependencies(List<RelationUse> uses, FromLowering tables, List<Typed> keys, Expression?[] values)
+    {
+        var grouped = keys.SelectMany(key => key.Value.Parts().OfType<Column>()).ToList();
+        var aliases = values.SelectMany(OutsideAggregates).Where(column => !grouped.Exists(key => Typed.AreSame(key, column)))
+            .Select(column => column.Table[0]).ToHashSet();
+        foreach (var (written, _) in tables.Uses.Where(table => aliases.Contains(table.Use.Alias)))
+            uses.Find(use => ReferenceEquals(use.Written, written))?.NeedsPrimaryKey = true;
+
+        static IEnumerable<Column> OutsideAggregates(Expression? value) => value switch
+        {
+            Column column => [column],
+            Call call when call.Detail is CallClauses { Over: not null } || !Functions.Aggregates.Is(call) => call.Arguments.SelectMany(OutsideAggregates),
+            _ => [],
+        };
     }
 
     private static bool IsFixed(Expression value) => value.Parts().All(part => part is Literal or Placeholder or Call { IsComparison: true });

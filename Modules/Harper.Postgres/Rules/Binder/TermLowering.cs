@@ -80,9 +80,9 @@ internal sealed class TermLowering(PgScope scope)
         Native(at, "[]", PgType.RecordOf([.. fields.Select(field => (field.Name, field.Value.Type))]), fields.Select(field => field.Value)) with
         { Fields = [.. fields.Select(field => field.Value)] };
 
-    private static Typed Collated(Typed value, string collation)
+    private Typed Collated(Typed value, string collation)
     {
-        Collation.Require(value.Type, value.At);
+        Collation.Require(collation, value.Type, _statement.Context.Catalog, value.At);
         return value with { Collation = new Collation(collation, IsExplicit: true) };
     }
 
@@ -91,6 +91,9 @@ internal sealed class TermLowering(PgScope scope)
         var sides = Array.ConvertAll(subscript.Sides, scope.Lower);
         if (sides[0].Type != PgType.Jsonb && subscript.Sides[0] is PgTerm.Operator { Sign: "[]" or "[:]", IsParenthesized: false })
             throw PgError.NotServed("an array of several dimensions", at: subscript.At);
+        if (sides is [var document, var key] && document.Type == PgType.Jsonb && key.Type.Category is not ('S' or 'X') && !key.Type.IsInteger
+            && !_statement.ReadsLooseValues)
+            throw PgError.Mismatch($"subscript type {key.Type} is not supported", key.At);
         return Operator(subscript.At, subscript.Sign, sides);
     }
 

@@ -91,6 +91,9 @@ internal sealed record Lowered(SelectStatement Query, List<PgOutput> Columns)
 {
     public DeferredColumns? Deferred { get; init; }
 
+    /// <summary>It has a volatile call.</summary>
+    public bool IsVolatile { get; init; }
+
     public static string NameOf(int place) => $"c{place}";
 
     public static Lowered Of(List<PgOutput> columns, List<TableSource> from, Expression? where = null)

@@ -17,6 +17,9 @@ internal sealed record RelationUse(PgFrom.Table Written, string Database, string
     /// <summary>The positions that read the row as one value.</summary>
     public HashSet<int> WholeRows { get; } = [];
 
+    /// <summary>The query reads a column that is only grouped through the primary key.</summary>
+    public bool NeedsPrimaryKey { get; set; }
+
     /// <summary>The same names, which note here when they are used.</summary>
     public PgNamespace Noting(PgNamespace names)
     {

@@ -64,7 +64,7 @@ internal static class PgCatalogFunctions
 
         // A node has no partitions, triggers, rules or functions of users, so there is nothing to describe.
         Rows("pg_partition_ancestors", "regclass > regclass", _ => Array.Empty<object>()),
-        Strict("pg_get_partkeydef pg_get_triggerdef pg_get_ruledef pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments "
+        Strict("pg_get_partkeydef pg_get_triggerdef pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments "
             + "pg_get_function_identity_arguments pg_get_functiondef pg_tablespace_location", "any ... > text", _ => null),
     ];
 
@@ -78,6 +78,8 @@ internal static class PgCatalogFunctions
             (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgConstraint)?.Definition(a.Context, isPretty: a[1] is true)),
         Strict("pg_get_expr", "text oid bool? > text", a => ExpressionTree.Print(a.Text(0), a.Context, isPretty: a[2] is true)),
         Strict("pg_get_viewdef", "regclass any? > text", a => RelationOf(a, 0) is PgView view ? ViewPrinter.Print(view, a.Context) : null),
+        Strict("pg_get_ruledef", "oid bool? > text", a => RelationOf(a, 0) is PgView view && ViewPrinter.Print(view, a.Context) is { } query
+            ? $"CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {a.Context.Catalog.NameOf(view, isShort: true)} DO INSTEAD {query}" : null),
         Strict("pg_get_serial_sequence", "text text > text", a => SerialOf(RelationOf(a, 0), a.Text(1), a.Context.Catalog)),
     ];
 

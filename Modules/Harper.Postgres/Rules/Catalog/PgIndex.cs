@@ -25,7 +25,7 @@ internal sealed class PgIndex(PgTable table, IndexDeclaration declared) : PgRela
 
     public override string Kind => "i";
 
-    public override string? Comment => IsConstraint ? null : declared.Comment;
+    public override string? Comment => IsConstraint ? declared.IndexComment : declared.Comment;
 
     public override IEnumerable<PgAttribute> Shape => Parts.Select(part => table.Find(part.Column ?? "") is { } column
         ? new PgAttribute(column.Name, column.Type) { Sized = column.Attribute.Column } : new PgAttribute("expr", PgType.Text));

@@ -168,7 +168,7 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
 
     private ColumnDeclaration Collated(ColumnDeclaration column, string? collation, int at)
     {
-        if (collation is not null) Collation.Require(Terms.TypeOf(column), at);
+        if (collation is not null) Collation.Require(collation, Terms.TypeOf(column), draft.Catalog, at);
         return column with { Collation = Collation.Implicit(collation)?.Name };
     }
 

@@ -44,7 +44,7 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
             case AddForeignKey key:
                 var declared = Declared(key) with { IsValid = isValid };
                 draft.Put(Table with { ForeignKeys = Table.ForeignKeys.Add(declared) });
-                CheckTypes(declared);
+                MatchTypes(declared);
                 break;
         }
     }
@@ -66,8 +66,22 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
     public void Comment(PgName constraint, string? words) =>
         Change(constraint, check => check with { Comment = words }, key => key with { Comment = words }, index => index with { Comment = words });
 
+    /// <summary>Checks the types of a foreign key, and records which of its columns take the equality of a char.</summary>
+    public void MatchTypes(ForeignKeyDeclaration key)
+    {
+        CheckTypes(key);
+        int? trimmed = null;
+        foreach (var (place, column) in key.Columns.Index())
+        {
+            var (own, referenced) = (Table.Find(column)!.Type, draft.Table(key.Table).Find(key.ParentColumns[place])!.Type);
+            if (referenced is { Family: TypeFamily.Char, IsArray: false } && own.Family != TypeFamily.Char) trimmed = (trimmed ?? 0) | (1 << place);
+        }
+
+        if (trimmed != key.TrimmedColumns) Change(new PgName(key.Name), check => check, one => one with { TrimmedColumns = trimmed }, index => index);
+    }
+
     /// <summary>The two sides of a foreign key are compared as they are stored.</summary>
-    public void CheckTypes(ForeignKeyDeclaration key)
+    private void CheckTypes(ForeignKeyDeclaration key)
     {
         var parent = draft.Table(key.Table);
         foreach (var (own, other) in key.Columns.Zip(key.ParentColumns, (one, two) => (Table.Find(one)!.Type, parent.Find(two)!.Type)))

@@ -162,7 +162,7 @@ internal static class Definitions
                 break;
             case PgKind.Index:
                 draft.Require(PgKind.Index, comment.Name);
-                new IndexEdits(draft, draft.TableOfIndex(name).Name).Change(draft.Short(name), index => index with { Comment = words });
+                new IndexEdits(draft, draft.TableOfIndex(name).Name).Comment(draft.Short(name), words);
                 break;
             case PgKind.Table:
                 draft.Put(DumpedOptions.Applied(draft, draft.Table(comment.Name), words));

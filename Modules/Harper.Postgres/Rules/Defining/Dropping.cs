@@ -125,6 +125,7 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
         var index = draft.Table(table).Indexes.First(one => one.Name == name);
         if (!isConstraint && index.Role > IndexRole.UniqueIndex)
             throw PgError.Of("2BP01", $"cannot drop index {name} because constraint {name} on table {table} requires it");
+        if (index.Role == IndexRole.PrimaryKey) Views($"constraint {name} on table {table}", new ViewEdits(draft).NeedingPrimaryKey(table));
         foreach (var (child, key) in Schema.ReferencesTo(table))
         {
             if (ConstraintEdits.IndexFor(draft.Table(table), key.ParentColumns)?.Name != name) continue;

@@ -66,6 +66,9 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
         Name = one.Role > IndexRole.UniqueIndex ? new ConstraintEdits(draft, name).Free(Free(to)) : Free(to),
     });
 
+    public void Comment(string index, string? words) =>
+        Change(index, one => one.Role > IndexRole.UniqueIndex ? one with { IndexComment = words } : one with { Comment = words });
+
     public void Change(string index, Func<IndexDeclaration, IndexDeclaration> change) =>
         draft.Put(Table with { Indexes = [.. Table.Indexes.Select(one => one.Name == index ? change(one) : one)] });
 
@@ -98,7 +101,7 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
         if (!found.IsUnique || found.Where is not null || found.Parts.Any(part => part.Column is null || part.IsDescending))
             throw PgError.Of("42809", $"\"{index}\" is not a plain unique index on columns");
         draft.Put(Table with { Indexes = Table.Indexes.Remove(found) });
-        return found;
+        return found with { Comment = null, IndexComment = found.Comment };
     }
 
     private ImmutableArray<string> ColumnsOf(List<PgName> names, string where) =>
@@ -111,6 +114,7 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
             && (!operators.EndsWith("_ops", StringComparison.Ordinal) || operators.Contains("trgm", StringComparison.Ordinal)))
             throw PgError.NotServed($"the operator class {SqlText.Short(operators)}", at: written.Value.At);
         var part = written.Value.Term is PgTerm.Named named ? new IndexPart(ColumnsOf([named.Path[^1]], "")[0]) : new(null, terms.Indexed(written.Value));
+        if (written.Collated is { } collated) terms.CheckCollation(collated);
         return part with { IsDescending = written.IsDescending, AreNullsFirst = written.AreNullsFirst, OperatorClass = written.OperatorClass };
     }
 }

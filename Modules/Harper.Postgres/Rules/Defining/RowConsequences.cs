@@ -66,7 +66,9 @@ internal sealed class RowConsequences
             .Concat(Changed.SelectMany(change => NamesOfIndexes(change.After).Except(NamesOfIndexes(change.Before))))
             .Distinct();
 
-    public bool AddsCollatedExpression => Changed.Exists(change => change.After.HasCollatedExpressions && change.Before?.HasCollatedExpressions != true);
+    /// <summary>Names what the statement adds that a release before 0.4.0 would misread, if there is anything.</summary>
+    public string? FeatureNeedingUpgrade => Adds(table => table.HasCollatedExpressions) ? "a stored expression with a collation"
+        : Adds(table => table.HasTrimmedReferences) ? "a foreign key from varchar or text to char" : null;
 
     public bool AddsValidUniqueIndex => Changed.Exists(change => change.After.Indexes.Any(index =>
         index is { IsUnique: true, IsValid: true } && change.Before?.Indexes.Any(old => old.Name == index.Name) != true));
@@ -113,6 +115,8 @@ internal sealed class RowConsequences
         || Changed.Exists(change => change.Before?.ForeignKeys.Any(key => key.Name == check.Constraint) == true);
 
     public bool IsRecomputed(string child, ForeignKeyDeclaration key) => IsComputed(child, key.Columns) || IsComputed(key.Table, key.ParentColumns);
+
+    private bool Adds(Func<TableDeclaration, bool> has) => Changed.Exists(change => has(change.After) && (change.Before is null || !has(change.Before)));
 
     private IEnumerable<string> NamesOfIndexes(TableDeclaration? table) => SchemaDraft.IndexesOf(_draft.Before, table);
 

@@ -133,8 +133,8 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
     private void CheckAfterRetyping()
     {
         new TableTerms(draft, Table).CheckAgain();
-        foreach (var key in Table.ForeignKeys) _constraints.CheckTypes(key);
-        foreach (var (child, key) in draft.Schema.ReferencesTo(name)) new ConstraintEdits(draft, child.Name).CheckTypes(key);
+        foreach (var key in Table.ForeignKeys) _constraints.MatchTypes(key);
+        foreach (var (child, key) in draft.Schema.ReferencesTo(name)) new ConstraintEdits(draft, child.Name).MatchTypes(key);
     }
 
     private TableDeclaration ModelOf(Like like) => draft.KindOf(like.Table) != PgKind.View ? draft.Table(like.Table)
@@ -175,7 +175,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
         {
             if (index.Role == IndexRole.PrimaryKey && Table.PrimaryKey is not null)
                 throw PgError.Of("42P16", $"multiple primary keys for table \"{name}\" are not allowed");
-            new IndexEdits(draft, name).Add(copiesComments ? index : index with { Comment = null }, given: null);
+            new IndexEdits(draft, name).Add(copiesComments ? index : index with { Comment = null, IndexComment = null }, given: null);
         }
     }
 }

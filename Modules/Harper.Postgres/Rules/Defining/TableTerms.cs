@@ -66,6 +66,8 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
 
     public DeclaredExpression Indexed(PgExpression value) => Declared(Immutable(value, "index expression"), "index expression", typed => typed);
 
+    public void CheckCollation(PgTerm key) => Scope([]).In("index expressions").Lower(key);
+
     public DeclaredExpression Generated(ColumnDeclaration column, PgExpression value)
     {
         var generated = Declared(Immutable(value, "generation expression"), "generation expression", given =>

@@ -53,6 +53,9 @@ internal sealed class ViewEdits(SchemaDraft draft)
         draft.Put(view);
     }
 
+    public IEnumerable<ViewDeclaration> NeedingPrimaryKey(string table) => Readers(draft.Schema, table)
+        .Where(view => view.Query.Contains("group", StringComparison.OrdinalIgnoreCase) && UsesOf(view, table).Exists(use => use.NeedsPrimaryKey));
+
     public void Rename(ViewDeclaration view, string to)
     {
         FollowRelation(view.Name, draft.FreeForType(draft.Free(to)));
@@ -179,6 +182,10 @@ internal sealed class ViewEdits(SchemaDraft draft)
             if (before.Name != after.Name) throw PgError.Of("42P16", $"cannot change name of view column \"{before.Name}\" to \"{after.Name}\"");
             if (before.Type != after.Type)
                 throw PgError.Of("42P16", $"cannot change data type of view column \"{before.Name}\" from {before.Type} to {after.Type}");
+
+            // Release 0.3.0 recorded no collation for the columns of a view.
+            if (before.Collation is not null && before.Collation != after.Collation)
+                throw PgError.Of("42P16", $"cannot change collation of view column \"{before.Name}\"");
         }
 
         var reached = view.Reads.Select(source => source.Name).ToList();
@@ -186,6 +193,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
             reached.AddRange([.. (draft.Schema.View(reached[place])?.Reads ?? []).Select(source => source.Name).Except(reached)]);
         if (reached.Contains(view.Name)) throw PgError.Of("42P17", $"infinite recursion detected in rules for relation \"{view.Name}\"");
         foreach (var added in view.Columns.Skip(old.Columns.Length)) FollowNewColumn(view.Name, added.Name);
-        return view with { Comment = old.Comment, Columns = [.. old.Columns, .. view.Columns.Skip(old.Columns.Length)] };
+        var kept = old.Columns.Zip(view.Columns, (before, after) => before with { Collation = after.Collation });
+        return view with { Comment = old.Comment, Columns = [.. kept, .. view.Columns.Skip(old.Columns.Length)] };
     }
 }

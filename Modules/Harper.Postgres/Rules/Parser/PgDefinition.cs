@@ -60,7 +60,11 @@ internal abstract record PgDefinition(string Tag) : PgStatement
     public sealed record Comment(PgKind Kind, PgName[] Name, PgName? Part, string? Words) : PgDefinition("COMMENT");
 
     /// <summary>VACUUM, ANALYZE, REINDEX or CHECKPOINT. A node does such work by itself, so all but VACUUM FULL only check names.</summary>
-    public sealed record Maintain(string Tag, List<PgName[]> Objects, bool IsFull = false) : PgDefinition(Tag);
+    public sealed record Maintain(string Tag, List<PgName[]> Objects, bool IsFull = false) : PgDefinition(Tag)
+    {
+        /// <summary>For each object, the columns that are listed after it.</summary>
+        public List<List<PgName>> Columns { get; init; } = [];
+    }
 }
 
 /// <summary>An expression that is stored with its table.</summary>
@@ -71,7 +75,11 @@ internal sealed record PgExpression(int At, PgTerm Term, string Text);
 /// <param name="Value">Null: RESET.</param>
 internal sealed record PgOption(string Name, string? Value);
 
-internal sealed record PgIndexPart(PgExpression Value, string? OperatorClass, bool IsDescending, bool AreNullsFirst);
+internal sealed record PgIndexPart(PgExpression Value, string? OperatorClass, bool IsDescending, bool AreNullsFirst)
+{
+    /// <summary>The value with its COLLATE clauses, if it has any.</summary>
+    public PgTerm? Collated { get; init; }
+}
 
 /// <summary>The options of a sequence. Null: the statement does not mention it.</summary>
 internal sealed record PgSequenceOptions

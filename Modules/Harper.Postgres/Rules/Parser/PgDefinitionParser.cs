@@ -118,13 +118,18 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     private PgIndexPart IndexPart()
     {
         var value = tokens.Is("(") ? tokens.Expect("(").Before(")", tokens.Expression(queries.Terms.Parse)) : tokens.Expression(queries.Terms.Operand);
-        _tables.Collation();
+        var whole = _tables.Collation() is { } collation
+            ? new PgTerm.Operator(value.At, "collate", value.Term, new PgTerm.Constant(value.At, collation, PgType.Text))
+            : value.Term;
 
         // Every collation has the same order, so a column with one is indexed as the plain column.
         value = value with { Term = value.Term.WithoutCollation() };
         var operators = tokens.IsAtName && !tokens.Is("nulls") ? tokens.Path()[^1].Value : null;
         var isDescending = tokens.TakeAny("asc", "desc") == "desc";
-        return new PgIndexPart(value, operators, isDescending, tokens.Take("nulls", "first") || (!tokens.Take("nulls", "last") && isDescending));
+        return new PgIndexPart(value, operators, isDescending, tokens.Take("nulls", "first") || (!tokens.Take("nulls", "last") && isDescending))
+        {
+            Collated = ReferenceEquals(whole, value.Term) ? null : whole,
+        };
     }
 
     private PgSequenceOptions SequenceOptions() =>
@@ -145,7 +150,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         var (at, query) = (tokens.Expect("as").At, queries.Parse());
         var view = new CreateView(name, columns, query, tokens.TextFrom(at), replaces);
         tokens.Refuse("with", name: "a view WITH CHECK OPTION");
-        var asksForOwner = options.Exists(option => option.Name == "security_invoker" && !PgText.Truth(option.Value!));
+        var asksForOwner = options.FindAll(option => !PgText.Truth(option.Value!)).Exists(option => option.Name == "security_invoker");
         return asksForOwner ? view with { Warning = "security_invoker = false is ignored: a view always reads with the rights of its reader" } : view;
     }
 
@@ -267,14 +272,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     {
         var isFull = tokens.Is("(") ? _tables.Options().Exists(option => option.Name == "full" && PgText.Truth(option.Value ?? "on")) : tokens.Is("full");
         while (tokens.IsAny("full", "freeze", "verbose", "analyze", "analyse")) tokens.Take();
-        return new Maintain(tag, tokens.IsAtEnd ? [] : tokens.List(Target), isFull && tag == "VACUUM");
-
-        PgName[] Target()
-        {
-            var path = tokens.ObjectPath();
-            tokens.Names();
-            return path;
-        }
+        var targets = tokens.IsAtEnd ? [] : tokens.List(() => (Path: tokens.ObjectPath(), Columns: tokens.Names()));
+        return new Maintain(tag, targets.ConvertAll(one => one.Path), isFull && tag == "VACUUM") { Columns = targets.ConvertAll(one => one.Columns) };
     }
 
     private Maintain Reindexing()

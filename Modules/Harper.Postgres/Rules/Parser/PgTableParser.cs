@@ -102,7 +102,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     public string OptionValue() =>
         tokens.TakeAny("-", "+") + (tokens.Current.Kind is TokenKind.Symbol or TokenKind.End ? throw tokens.Unexpected() : tokens.Take().Value);
 
-    public string? Collation() => tokens.Take("collate") ? Postgres.Collation.Checked(tokens.Path()[^1].Value, tokens[-1].At) : null;
+    public string? Collation() => tokens.Take("collate") ? Postgres.Collation.NameOf(tokens.Path(), tokens[-1].At) : null;
 
     private void RefuseOtherSteps()
     {

@@ -87,7 +87,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
             case Level.Zone when tokens.Take("collate"):
                 var path = tokens.Path();
                 if (tokens.IsStored && path[0].Value != Schema.DeclaredExpression.CollationSchema) return left;
-                return new Operator(at, "collate", left, new Constant(at, Collation.Checked(path[^1].Value, at), PgType.Text));
+                return new Operator(at, "collate", left, new Constant(at, Collation.NameOf(path, at), PgType.Text));
             case Level.Zone:
                 tokens.Expect("at", "time", "zone");
                 return new Function(at, "timezone", Above(level), left);

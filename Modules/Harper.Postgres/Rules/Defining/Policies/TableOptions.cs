@@ -17,6 +17,8 @@ internal static class TableOptions
 
     public static TableDeclaration Applied(TableDeclaration table, List<PgOption> options, bool isNew)
     {
+        if (options.Exists(option => option is { Name: "oids", Value: { } value } && PgText.Truth(value)))
+            throw PgError.Of(PgError.NotServedState, "tables declared WITH OIDS are not supported");
         foreach (var (name, value) in options.Where(option => !Array.Exists(OfFiles, own => option.Name.StartsWith(own, StringComparison.Ordinal))))
         {
             table = name == Export ? table with { IsExported = value is not null && PgText.Truth(value) }
