@@ -75,7 +75,7 @@ public sealed class CertificateLifeSpecs : IAsyncDisposable
     public async Task Whoever_comes_while_a_node_makes_its_first_certificate_should_wait_for_it_instead_of_being_cut()
     {
         using var made = new ManualResetEventSlim();
-        var a = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.36.8") { Secure = new SecureNode { Making = made } });
+        var a = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.36.8") { Secure = new TestCertificates { Making = made } });
         _nodes.Add(a);
         var b = await StartAsync("127.0.36.9");
         var watch = Stopwatch.StartNew();
@@ -135,7 +135,7 @@ public sealed class CertificateLifeSpecs : IAsyncDisposable
 
     private async Task<ClusterNode> StartAsync(string name, TimeSpan? lifetime = null, ICertificateRevocationCheck? check = null)
     {
-        var node = await ClusterNode.StartAsync(new ClusterNodeOptions(name) { Secure = new SecureNode { Lifetime = lifetime ?? TimeSpan.FromDays(3650), Revocation = check } });
+        var node = await ClusterNode.StartAsync(new ClusterNodeOptions(name) { Secure = new TestCertificates { Lifetime = lifetime ?? TimeSpan.FromDays(3650), Revocation = check } });
         _nodes.Add(node);
         return node;
     }

@@ -12,7 +12,7 @@ namespace Harper.Tests.Certificates;
 public sealed class CertificateOperationSpecs : IAsyncLifetime
 {
     private static readonly TestAuthority Authority = new("Private Authority");
-    private readonly SecureNode _keys = new();
+    private readonly TestCertificates _keys = new();
     private ClusterNode _node = null!;
 
     public async ValueTask InitializeAsync() => _node = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.34.1") { Secure = _keys });

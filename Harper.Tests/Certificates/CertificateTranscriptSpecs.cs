@@ -14,8 +14,8 @@ public sealed class CertificateTranscriptSpecs
     [Fact]
     public async Task Two_secure_nodes_should_answer_as_the_recorded_originals_did()
     {
-        await using var ta = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.32.5") { Secure = new SecureNode() });
-        await using var tb = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.32.6") { Secure = new SecureNode() });
+        await using var ta = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.32.5") { Secure = new TestCertificates() });
+        await using var tb = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.32.6") { Secure = new TestCertificates() });
         var replay = new TranscriptReplay(async (entry, body, _) =>
         {
             var (status, answer) = await (entry.Node == "ta" ? ta : tb).TryCallAsync(body!);

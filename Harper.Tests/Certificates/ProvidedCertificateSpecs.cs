@@ -156,7 +156,7 @@ public sealed class ProvidedCertificateSpecs : IAsyncDisposable
     {
         var options = new ClusterNodeOptions(name)
         {
-            Secure = new SecureNode(withKey: false) { Configured = [.. configured], EnableRootCas = enabled, PublicRoots = roots, Revocation = check },
+            Secure = new TestCertificates(withKey: false) { Configured = [.. configured], EnableRootCas = enabled, PublicRoots = roots, Revocation = check },
         };
         var node = await ClusterNode.StartAsync(route is null ? options : options.With(route));
         _nodes.Add(node);

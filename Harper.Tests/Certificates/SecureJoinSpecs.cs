@@ -129,7 +129,7 @@ public sealed class SecureJoinSpecs : IAsyncDisposable
     {
         const string peer = "127.0.30.11", stranger = "127.0.30.13";
         var header = "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{ClusterNode.Administrator}:{ClusterNode.Password}"));
-        var keys = new SecureNode();
+        var keys = new TestCertificates();
         keys.Write("authorization-" + peer, header + "\n");
         var network = new InMemoryTransport();
         var dialled = new ConcurrentDictionary<string, string?>();
@@ -205,7 +205,7 @@ public sealed class SecureJoinSpecs : IAsyncDisposable
 
     private async Task<ClusterNode> StartAsync(string name, bool controlPlane = false, ConfiguredCertificate? configured = null)
     {
-        var node = await ClusterNode.StartAsync(new ClusterNodeOptions(name) { Secure = new SecureNode { Configured = configured is null ? [] : [configured] }, WithControlPlane = controlPlane });
+        var node = await ClusterNode.StartAsync(new ClusterNodeOptions(name) { Secure = new TestCertificates { Configured = configured is null ? [] : [configured] }, WithControlPlane = controlPlane });
         _nodes.Add(node);
         return node;
     }

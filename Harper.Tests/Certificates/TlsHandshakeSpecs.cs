@@ -24,7 +24,7 @@ public sealed class TlsHandshakeSpecs : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _node = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.33.21") { Secure = new SecureNode() });
+        _node = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.33.21") { Secure = new TestCertificates() });
         await _node.CallAsync(new { operation = "add_certificate", name = "theirs", certificate = Ours.Pem, is_authority = true });
         await _node.WriteNodeRecordAsync($$"""{"name":"{{Member}}","url":"wss://127.0.33.22:9933","replicates":true}""");
         await Wait.UntilAsync(() => _node.Members.Length == 1, "the member is known");

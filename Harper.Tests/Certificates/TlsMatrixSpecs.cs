@@ -22,7 +22,7 @@ public sealed class TlsMatrixSpecs : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _node = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.33.1") { Secure = new SecureNode() });
+        _node = await ClusterNode.StartAsync(new ClusterNodeOptions("127.0.33.1") { Secure = new TestCertificates() });
         await _node.CallAsync(new { operation = "add_certificate", name = "theirs", certificate = Ours.Pem, is_authority = true });
         await _node.WriteNodeRecordAsync($$"""{"name":"{{Member}}","url":"wss://127.0.33.2:9933","replicates":true,"revoked_certificates":["0102030405060708"]}""");
         // Its address is known too, which must not help anybody on a secure socket.

@@ -35,7 +35,7 @@ internal sealed class RecordedCluster : IAsyncDisposable
         {
             // Saves the node the making of a key, which takes longer than the rest.
             var keys = Directory.CreateDirectory(Path.Combine(_folder, name, "hdb", "keys"));
-            await File.WriteAllTextAsync(Path.Combine(keys.FullName, "privateKey.pem"), SecureNode.NewKey(), cancellation);
+            await File.WriteAllTextAsync(Path.Combine(keys.FullName, "privateKey.pem"), TestCertificates.NewKey(), cancellation);
         }
         node.Start();
         await node.WaitUntilAnsweringAsync(cancellation);

@@ -122,8 +122,8 @@ public sealed class TreeSpecs : ClusterSpecBase
     public async Task A_leaf_should_exchange_with_its_hub_over_TLS_and_be_pinged_by_it()
     {
         var prefix = Loopback.TakePrefix();
-        var hub = await StartAsync(new ClusterNodeOptions($"{prefix}.1") { Secure = new SecureNode(), IsBrisk = true });
-        var leaf = await StartAsync(new ClusterNodeOptions($"{prefix}.2") { Secure = new SecureNode(), IsBrisk = true, Hubs = [hub.Name] });
+        var hub = await StartAsync(new ClusterNodeOptions($"{prefix}.1") { Secure = new TestCertificates(), IsBrisk = true });
+        var leaf = await StartAsync(new ClusterNodeOptions($"{prefix}.2") { Secure = new TestCertificates(), IsBrisk = true, Hubs = [hub.Name] });
         await leaf.InsertAsync("dog", 1, "from the leaf");
         await leaf.CallAsync(new { operation = "add_node", url = hub.Url, verify_tls = false, authorization = Credentials });
         await Wait.UntilAsync(() => hub.Has("dog", 1), "the hub has the row of the leaf");

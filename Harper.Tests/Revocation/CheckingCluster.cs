@@ -31,7 +31,7 @@ internal sealed class CheckingCluster : IAsyncDisposable
         _checks.Add(check);
         var node = await ClusterNode.StartAsync(new ClusterNodeOptions(name)
         {
-            Secure = new SecureNode(withKey: false) { Configured = [new ConfiguredCertificate("tls", issued.Pem, authority, issued.KeyPem)], Revocation = check },
+            Secure = new TestCertificates(withKey: false) { Configured = [new ConfiguredCertificate("tls", issued.Pem, authority, issued.KeyPem)], Revocation = check },
         }.With(routes));
         _nodes.Add(node);
         return node;

@@ -68,7 +68,7 @@ public sealed class ClusterNode : IAsyncDisposable
 
     public string Url => $"{(_options.Secure is null ? "ws" : "wss")}://{Name}:9933";
 
-    internal SecureNode Keys => _options.Secure!;
+    internal TestCertificates Keys => _options.Secure!;
 
     /// <summary>Null: the node speaks no TLS.</summary>
     public CertificateFeature? Certificates { get; private set; }
@@ -339,7 +339,7 @@ public sealed record ClusterNodeOptions(string Name)
     }
 
     /// <summary>Speak TLS, with these certificates and keys; null: plain.</summary>
-    internal SecureNode? Secure { get; init; }
+    internal TestCertificates? Secure { get; init; }
 
     /// <summary>What the disk would be: kept while the node is stopped.</summary>
     public MemoryStoreFactory Stores { get; init; } = new();

@@ -48,7 +48,7 @@ internal abstract class TestNode : IAsyncDisposable
     public static void GiveKey(string root)
     {
         Directory.CreateDirectory(Path.Combine(root, "keys"));
-        File.WriteAllText(Path.Combine(root, "keys", "privateKey.pem"), SecureNode.NewKey());
+        File.WriteAllText(Path.Combine(root, "keys", "privateKey.pem"), TestCertificates.NewKey());
     }
 
     public abstract void Start(params string[] arguments);

@@ -138,8 +138,8 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
     private async IAsyncEnumerable<VisibleRecord> WithOwnAsync(SearchQuery search, ImmutableSortedDictionary<RecordKey, VisibleRecord?> own)
     {
         int? enough = search.Limit is { } limit ? (int)Math.Min((long)limit + search.Offset + own.Count, int.MaxValue) : null;
-        var written = own.Values.Where(record => record is { } present && search.Condition?.Matches(present.Record) != false).Select(record => record!.Value);
-        var found = StoredAsync(search with { Offset = 0, Limit = enough }).Where(record => !own.ContainsKey(record.Key)).Concat(written.ToAsyncEnumerable());
+        var stored = StoredAsync(search with { Offset = 0, Limit = enough });
+        var found = WriteOverlay.ScanAsync(stored, record => record.Key, own, record => record, record => search.Condition?.Matches(record.Record) != false);
         var sort = search.Sort.IsEmpty ? null : new SearchSort(search.Sort, enough, MaxSortBytes, search.MissingLast);
         await foreach (var record in found.ConfigureAwait(false))
         {

@@ -21,6 +21,8 @@ internal sealed class UniqueValues(CommitGroup group)
     /// <summary>The rows that have had a value within this group, of which the index knows nothing yet.</summary>
     private Dictionary<(int Table, int Attribute, RecordKey Value), List<PendingRow>>? _unindexed;
 
+    private WriterRows Rows => field ??= new(group);
+
     /// <summary>The index keys of a value, each of which must be unique.</summary>
     public static List<RecordKey> KeysOf(ReadOnlyMemory<byte> value) => KeysOf(value, new ByteBuilder(32), []);
 
@@ -117,12 +119,7 @@ internal sealed class UniqueValues(CommitGroup group)
     private List<PendingRow> Candidates(TableState table, AttributeDefinition attribute, RecordKey value)
     {
         List<PendingRow> candidates = [.. _unindexed!.GetValueOrDefault((table.Id, attribute.Id, value)) ?? []];
-        StoreKeys.IndexStart(_scratch.Clear(), table.Id, attribute.Id);
-        IndexKeys.Escape(_scratch, IndexKeys.Cut(value.Span));
-        var prefix = _scratch.UInt16(0).Written;
-        using var cursor = group.State.Store.Cursor(Family.Index);
-        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
-            candidates.Add(group.Find(table, new RecordKey(cursor.Key[prefix.Length..].ToArray())));
+        foreach (var key in Rows.FindIndexed(table.Definition, attribute, value)) candidates.Add(group.Find(table, key));
         return candidates;
     }
 

@@ -1,5 +1,6 @@
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
+using Harper.Core.Reading;
 using Harper.Core.Search;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
@@ -23,14 +24,11 @@ internal static class WholeTable
     {
         var (own, key, shapes) = (pending.Rows, table.Definition.PrimaryKey, new ShapeCache());
         var hasLongTexts = host.Scope.View(table.Database).HasBlobs;
-        await foreach (var found in host.SearchAsync(table.Database, table.Definition.Name, new SearchQuery(null)).ConfigureAwait(false))
-        {
-            if (own.IsEmpty || !own.ContainsKey(table.ValueOf(found.Record, key)!))
-                yield return (hasLongTexts ? Whole(found.Record) : found.Record with { Values = found.Record.Values.ToArray() }, found.ExpiresAt);
-        }
-
-        foreach (var row in own.Values.OfType<EncodedRecord>().Concat(pending.Unseen.Values))
-            yield return (hasLongTexts ? Whole(row) : row, null);
+        var stored = host.SearchAsync(table.Database, table.Definition.Name, new SearchQuery(null)).Select(found => (found.Record, found.ExpiresAt));
+        var rows = WriteOverlay.ScanAsync(stored, found => table.ValueOf(found.Record, key)!, own, record => (record, null));
+        await foreach (var (row, expiresAt) in rows.ConfigureAwait(false))
+            yield return (hasLongTexts ? Whole(row) : row with { Values = row.Values.ToArray() }, expiresAt);
+        foreach (var row in pending.Unseen.Values) yield return (hasLongTexts ? Whole(row) : row, null);
 
         // A long text lies beside its row, and goes with the life that ends.
         EncodedRecord Whole(EncodedRecord row)

@@ -91,11 +91,10 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
             var items = Lowered.ItemsOf(Used.Select(Stored).Select(column => IsNew(column) ? new Literal(0, null) : column));
             var stored = SelectBinder.RowsOf(new SelectStatement(items, [Source], Conditions.All(parts)), scope);
             var sought = PointLookupPlanner.KeyIn(parts, Alias, Used[0], value => value is Literal or Placeholder);
-            var own = sought is not null && new Formulas(scope.Run).Of(sought)([]) is { } key ? [pending.Rows.GetValueOrDefault(key)] : pending.Rows.Values;
-            return new MadeRows(
-                Used, stored.Estimate + 1,
-                () => stored.ReadAsync().Where(row =>
-                    !pending.Rows.ContainsKey(row[0]!)).Concat(own.OfType<EncodedRecord>().Select(ValuesOf).ToAsyncEnumerable()), stored);
+            var own = pending.Rows;
+            if (sought is not null && new Formulas(scope.Run).Of(sought)([]) is { } key)
+                own = own.TryGetValue(key, out var only) ? own.Clear().Add(key, only) : own.Clear();
+            return new MadeRows(Used, stored.Estimate + 1, () => Reading.WriteOverlay.ScanAsync(stored.ReadAsync(), row => row[0]!, own, ValuesOf), stored);
         })
         { AsTable = AsTable },
         Alias);

@@ -61,7 +61,8 @@ internal sealed class RoutedView(SpreadView view, RoutedReader reader, SearchPla
             }
 
             return (records, (done += batch.Count) == keys.Count);
-        }, SpreadView.PageRecords);
+        })
+        { Batch = SpreadView.PageRecords };
     }
 
     public long Count(bool exact)

@@ -8,13 +8,13 @@ using Harper.Core.Identity;
 namespace Harper.Tests.Support;
 
 /// <summary>What a node of a spec has of certificates: its keys, which outlive it, and how it makes certificates.</summary>
-internal sealed class SecureNode : IKeyFiles
+internal sealed class TestCertificates : IKeyFiles
 {
     // Keys take longer to make than everything else in these specs: a few serve them all.
     private static readonly ConcurrentQueue<string> Spare = new();
     private readonly ConcurrentDictionary<string, string> _keys = new();
 
-    public SecureNode(bool withKey = true)
+    public TestCertificates(bool withKey = true)
     {
         if (withKey) _keys["privateKey.pem"] = NewKey();
     }
