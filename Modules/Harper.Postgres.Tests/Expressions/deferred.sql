@@ -31,3 +31,4 @@ SELECT count(*) FROM team WHERE id = (SELECT min(60 / k) FROM team)
 -- The same holds beside a volatile call, and for an expression that is too large to copy.
 SELECT r FROM (SELECT id FROM pick WHERE random() < 2) p JOIN (SELECT id, 60 / k r FROM team) x USING (id) ORDER BY 1
 SELECT r FROM pick JOIN (SELECT id, 60 / k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k + k r FROM team) x USING (id) ORDER BY 1
+SELECT r FROM (SELECT id, 60 / k r FROM team) x JOIN pg_class ON relname = 'team' AND relnatts = id

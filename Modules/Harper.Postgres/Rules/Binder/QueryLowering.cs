@@ -13,7 +13,7 @@ internal sealed class QueryLowering(PgScope scope)
     /// <param name="onFirst">Is told the first part of a UNION, which gives a recursion its types.</param>
     public Lowered Lower(PgQuery query, Action<Lowered>? onFirst = null) => _statement.Nested(() =>
     {
-        var volatileCalls = _statement.VolatileCalls;
+        var volatileCalls = _statement.VolatileCalls + _statement.LockCalls;
         var (inner, with) = With(query.With);
         var locking = query.Locking is [] ? null : new LockLowering(inner, query);
         var lowered = query switch
@@ -27,7 +27,7 @@ internal sealed class QueryLowering(PgScope scope)
         if (locking is null && TryDeferPage(query, most, skipped)) return lowered with { Query = lowered.Query with { With = with } };
         var (limit, offset) = PageOf(most, skipped);
         lowered = locking?.Around(lowered, limit + (offset ?? 0)) ?? lowered;
-        if (_statement.VolatileCalls > volatileCalls) lowered = lowered with { IsVolatile = true };
+        if (_statement.VolatileCalls + _statement.LockCalls > volatileCalls) lowered = lowered with { IsVolatile = true };
         var paged = lowered.Query with { With = with, Limit = limit, Offset = offset ?? 0 };
         if (_statement is { VolatileCalls: 0, LockCalls: 0 }) paged = LimitPushdown.Apply(paged);
         return lowered with { Query = locking is null && query is PgQuery.Select { Where: var where } ? LateralRows.Page(paged, where, _statement) : paged };

@@ -36,6 +36,8 @@ internal sealed partial class SchemaNaming(PgLowering statement, bool readsStore
     /// <summary>What a column holds. A derived text comes from a sub-select or a function, so it may be the name of a schema.</summary>
     private enum Content { Other, SchemaName, SchemaOid, DerivedText, OtherText }
 
+    public bool ReadsStored => readsStored;
+
     public void AddCatalogTable(string alias) => _catalogAliases.Add(alias);
 
     /// <summary>Lowers a term. What is found out about a whole condition replaces what its parts have suggested.</summary>
@@ -63,6 +65,8 @@ internal sealed partial class SchemaNaming(PgLowering statement, bool readsStore
         object?[] items => Array.Exists(items, item => Mentions(item, name)),
         _ => false,
     };
+
+    private static bool IsColumn(Expression part) => part is Column || (part is Call call && Nesting.DeferredErrors.IsRaise(call));
 
     private static (string Alias, string? Name) KeyOf(Column column) => (column.Table[0], column.Name);
 
@@ -150,7 +154,7 @@ internal sealed partial class SchemaNaming(PgLowering statement, bool readsStore
         bool? ResultFor(string name)
         {
             _catalog.ListedAs = [name];
-            var constant = condition.Replace(part => part is Column ? new Literal(part.At, valueOf(name)) : null);
+            var constant = condition.Replace(part => IsColumn(part) ? new Literal(part.At, valueOf(name)) : null);
             return SqlValue.Truth(new Formulas(statement.Run).Of(constant)([]));
         }
     }

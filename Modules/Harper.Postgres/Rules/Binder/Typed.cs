@@ -91,7 +91,7 @@ internal sealed record Lowered(SelectStatement Query, List<PgOutput> Columns)
 {
     public DeferredColumns? Deferred { get; init; }
 
-    /// <summary>It has a volatile call.</summary>
+    /// <summary>It has a volatile call, or takes an advisory lock.</summary>
     public bool IsVolatile { get; init; }
 
     public static string NameOf(int place) => $"c{place}";

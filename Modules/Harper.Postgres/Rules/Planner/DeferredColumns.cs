@@ -30,21 +30,24 @@ internal sealed class DeferredColumns
     /// <summary>The result must be read through <see cref="Lowered.ColumnsAs"/>.</summary>
     public static Lowered Apply(Lowered rows, PgLowering statement)
     {
-        if (rows.IsVolatile || statement is not { LockCalls: 0, Naming: null }) return rows;
+        if (rows.IsVolatile || statement.Naming is { ReadsStored: false }) return rows;
         var query = rows.Query;
         var isSimple = query is { Limit: null, Offset: 0, OrderBy: [] } && LimitPushdown.IsProjection(query);
+
+        // A query of the catalog chooses its schema name by the columns in its conditions, so each must stay one column.
+        var mayMove = isSimple && statement.Naming is null;
         HashSet<int> caught = [];
         for (var index = 0; index < rows.Columns.Count; index++)
         {
             var value = query.Items[index].Value;
-            var isTooLarge = isSimple && CanFail(value) && value.Parts().Skip(MaxParts).Any();
-            if (!(isTooLarge || HasSubquery(query, index)) || !IsOnlySelected(query, index)) continue;
+            var mustStay = isSimple && CanFail(value) && (!mayMove || value.Parts().Skip(MaxParts).Any());
+            if (!(mustStay || HasSubquery(query, index)) || !IsOnlySelected(query, index)) continue;
             query = Catching(query, index);
             caught.Add(index);
         }
 
-        if (caught.Count == 0 && !(isSimple && query.Items.Exists(item => CanMove(item.Value)))) return rows;
-        var deferred = new DeferredColumns(query.Items, caught, isSimple);
+        if (caught.Count == 0 && !(mayMove && query.Items.Exists(item => CanMove(item.Value)))) return rows;
+        var deferred = new DeferredColumns(query.Items, caught, mayMove);
         return rows with { Query = query with { Items = deferred._items }, Deferred = deferred };
     }
 
