@@ -49,8 +49,8 @@ internal static class HandoverCommand
         {
             HandoverRun.TransferTo(node);
             var others = cluster.Nodes.Except([node]).ToList();
-            Print($"the leader {node.Name} stops", run.Measure(others, seconds: 5, node.Stop));
-            Print($"{node.Name} starts", run.Measure(others, seconds: 8, () => node.Start()));
+            Print($"the leader {node.Name} stops", run.Measure(others, seconds: 4, node.Stop));
+            Print($"{node.Name} starts", run.Measure(others, seconds: 3, () => node.Start()));
 
             // The first statements after a start are slow for other reasons than the next event.
             run.Measure([node], seconds: 2, () => { });

@@ -16,7 +16,7 @@ internal sealed class HandoverRun(RegionRun cluster, Pgbench pgbench, string fol
     public void Prepare()
     {
         pgbench.Fill(new Targets([cluster.Leader]), scale: 1);
-        Measure(cluster.Nodes, seconds: 10, () => { });
+        Measure(cluster.Nodes, seconds: 5, () => { });
     }
 
     public static void TransferTo(BenchNode node)
@@ -35,11 +35,21 @@ internal sealed class HandoverRun(RegionRun cluster, Pgbench pgbench, string fol
         var logs = Directory.CreateDirectory(Path.Combine(folder, $"logs-{_transactions}")).FullName;
         var targets = new Targets(nodes);
         string[] options = ["--log", $"--log-prefix={logs}/client"];
-        var running = StartThread(() => pgbench.Measure(targets, options, nodes.Count, seconds));
+        var causing = StartThread(() =>
+        {
+            Thread.Sleep(Margin);
+            cause();
+            Thread.Sleep(Margin);
+            return true;
+        });
+        var running = StartThread(() =>
+        {
+            // The event may outlast one run. The HTTP writer covers the moment between two runs.
+            do pgbench.Measure(targets, options, nodes.Count, seconds);
+            while (!causing.IsCompleted);
+            return causing.GetAwaiter().GetResult();
+        });
         var writing = StartThread(() => LongestWriteMs(holder, until: running));
-        Thread.Sleep(Margin);
-        cause();
-        if (running.IsCompletedSuccessfully) throw new BenchFailure("pgbench has ended before the event that it should measure");
         running.GetAwaiter().GetResult();
         var httpMs = writing.GetAwaiter().GetResult();
         if (rival.Sql("SELECT id FROM customer WHERE id = 1 FOR UPDATE SKIP LOCKED") is not null)
