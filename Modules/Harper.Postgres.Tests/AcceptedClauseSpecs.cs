@@ -55,6 +55,8 @@ public sealed class AcceptedClauseSpecs(Kennel kennel) : IClassFixture<Kennel>
 
     [Theory]
     [InlineData("SET harper.consistency = eventual", "0A000", "ALTER DATABASE")]
+    [InlineData("SET harper.read_leases = on", "0A000", "ALTER DATABASE")]
+    [InlineData("SET harper.read = locl", "22023", "harper.read")]
     [InlineData("SET statement_timeout = '1e20'", "22023", "outside the valid range")]
     [InlineData("SET DateStyle = German", "0A000", "DateStyle")]
     [InlineData("SET client_min_messages = loud", "22023", "client_min_messages")]

@@ -16,6 +16,9 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
     public const string OpenDirections =
         "An agreed table must flow to a node for its current reads, and both ways for its writes: open the direction, or send the request to a voter";
 
+    /// <summary>So many retries follow each other closely, which covers a leadership transfer on a busy node.</summary>
+    private const int QuickAttempts = 25;
+
     private const int MostRequests = 8192;
     private const long MostBytes = 128 << 20;
 
@@ -60,7 +63,7 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
                 throw Unavailable(reason);
             }
 
-            await Task.Delay(attempt < 10 ? Pause : HubPause, cancellation).ConfigureAwait(false);
+            await Task.Delay(attempt < QuickAttempts ? Pause : HubPause, cancellation).ConfigureAwait(false);
         }
     }
 

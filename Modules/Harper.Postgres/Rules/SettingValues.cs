@@ -15,8 +15,8 @@ internal static class SettingValues
         "client_min_messages" => MessageLevel(value),
         "timezone" when double.TryParse(value, CultureInfo.InvariantCulture, out var hours) && Math.Abs(hours) < 16 =>
             PgZone.NameOf(new PgInterval(0, 0, (long)(hours * 3600) * TimeUnits.Second)),
-        "harper.read" => value.ToLowerInvariant(),
-        "harper.consistency" or "harper.residency" when value is not "" =>
+        "harper.read" => ReadMode(value.ToLowerInvariant()),
+        "harper.consistency" or "harper.residency" or "harper.read_leases" when value is not "" =>
             throw PgError.NotServed($"SET {name}", "use ALTER DATABASE SET, or CREATE TABLE WITH"),
         _ => value,
     };
@@ -31,6 +31,9 @@ internal static class SettingValues
 
         return current;
     }
+
+    private static string ReadMode(string value) => value is "local" or "current" or "cluster" or "default" or "" ? value
+        : throw PgError.BadArgument($"invalid value for parameter \"harper.read\": \"{SqlText.Short(value)}\": use local or DEFAULT");
 
     private static string MessageLevel(string value) => value.ToLowerInvariant() switch
     {
