@@ -27,6 +27,8 @@ public sealed class OperationCatalog
 
     public bool Has(string operation) => _byName.ContainsKey(operation);
 
+    internal OperationEntry? TryFind(string? operation) => operation is not null && _byName.TryGetValue(operation, out var entry) ? entry : null;
+
     public OperationEntry Find(string operation)
     {
         if (_byName.TryGetValue(operation, out var entry)) return entry;

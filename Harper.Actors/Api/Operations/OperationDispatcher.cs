@@ -72,21 +72,22 @@ public sealed partial class OperationDispatcher(
     /// <param name="remote">The caller's address, for the audit line; null: it has none.</param>
     internal Task<OperationAnswer> RunAsync(OperationFields fields, Caller caller, CallOrigin origin, IPAddress? remote, CancellationToken cancellation)
     {
-        var running = DispatchAsync(fields, caller, origin, cancellation);
-        var name = fields.Text("operation") is { } given && Catalog.Has(given) ? Catalog.Find(given).Name : "";
-        if (!AuditedOperations.IsChange(name, fields) && !AuditedOperations.IsLogin(name)) return running;
+        var operation = fields.Text("operation")!;
+        var entry = Catalog.TryFind(operation);
+        var running = DispatchAsync(operation, entry, fields, caller, origin, cancellation);
+        if (entry is null || !Audit.Records(entry.Name, fields)) return running;
         var api = origin == CallOrigin.Socket ? "replication" : "http";
-        return Audit.RecordAsync(name, fields, caller.User, caller.Node is { } node ? new(api, node) : AuditSource.Of(api, remote), running);
+        return Audit.RecordAsync(entry.Name, fields, caller.User, caller.Node is { } node ? new(api, node) : AuditSource.Of(api, remote), running);
     }
 
-    private async Task<OperationAnswer> DispatchAsync(OperationFields fields, Caller caller, CallOrigin origin, CancellationToken cancellation)
+    private async Task<OperationAnswer> DispatchAsync(
+        string operation, OperationEntry? known, OperationFields fields, Caller caller, CallOrigin origin, CancellationToken cancellation)
     {
         Interlocked.Increment(ref _inFlight);
-        var operation = fields.Text("operation")!;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
-            var entry = Catalog.Find(operation);
+            var entry = known ?? Catalog.Find(operation);
             var mode = caller.ReadMode;
             caller = permissions.Resolve(caller, fields);
             var call = new OperationCall(entry.Name, fields.Has("impersonate") ? fields.Without("impersonate") : fields, caller, origin);
@@ -107,7 +108,7 @@ public sealed partial class OperationDispatcher(
             if (answer.AfterForwarding is { } check) await check().ConfigureAwait(false);
             return combined;
         }
-        catch (OperationError error) when (log.IsEnabled(LogLevel.Information) && Catalog.Has(operation) && ForLog(fields) != fields)
+        catch (OperationError error) when (log.IsEnabled(LogLevel.Information) && known is not null && ForLog(fields) != fields)
         {
             LogRefused(operation, error.Status, "it names a table that this node does not know, or cannot be read");
             return OperationAnswer.Error(error);

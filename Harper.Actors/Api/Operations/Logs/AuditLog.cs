@@ -73,6 +73,9 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
         else Interlocked.Increment(ref _skipped);
     }
 
+    public bool Records(string operation, OperationFields fields) =>
+        write is not null && (AuditedOperations.IsChange(operation, fields) || AuditedOperations.IsLogin(operation));
+
     /// <summary>Runs an operation that is a change or a login, and records its outcome.</summary>
     public async Task<OperationAnswer> RecordAsync(string operation, OperationFields fields, string? user, AuditSource source, Task<OperationAnswer> running)
     {
