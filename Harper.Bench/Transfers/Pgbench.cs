@@ -55,6 +55,8 @@ internal sealed partial class Pgbench(string programs)
     /// <summary>The clients are dealt out to the nodes.</summary>
     public TransferFigures Measure(IBank bank, string[] options, int clients, int seconds)
     {
+        // A node verifies a password again after some time, which is not the cost of a transaction.
+        foreach (var connection in bank.Connections) Run("psql", "-XAtqc", "SELECT 1", connection);
         var (cpu, nodes) = (CpuSeconds(), bank.Connections.Count);
         var runs = bank.Connections.Select((connection, node) => Task.Factory.StartNew(
             () => Run("pgbench", ["--no-vacuum", .. options, $"--client={(clients + node) / nodes}", $"--time={seconds}", connection]),

@@ -54,7 +54,7 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
     public async Task AcquireAsync(WriteDependencies run)
     {
         var required = run.Locks;
-        var wanted = required.Held.SelectMany(one => one.Locks).ToList();
+        var wanted = required.ToRequest();
         ReleaseUnwanted(wanted);
 
         // A run that has failed on another constraint did not get as far as these values.
@@ -66,6 +66,7 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
         else if (outcome == LockOutcome.Granted || _mustValidate) Validate(run);
         run.RefuseConcurrentUpdates(required.Held);
 
+        if (required.Conflicts is []) return;
         var conflicts = NotAwaited(required.Conflicts);
         if (!await AreFreeAsync(run, conflicts).ConfigureAwait(false)) await WaitForAsync(run, conflicts).ConfigureAwait(false);
     }
@@ -148,12 +149,16 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
             _firstBatch = _endBatch = locks.Depth;
         }
 
-        return [.. wanted.Where(one => !locks.Has(one))];
+        List<WantedLock> missing = [];
+        foreach (var one in wanted)
+            if (!locks.Has(one)) missing.Add(one);
+        return missing;
     }
 
     private async Task<LockOutcome> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, LockWait wait, bool mayUseCredit)
     {
         var missing = Missing(wanted);
+        if (missing is []) return LockOutcome.Held;
         var outcome = await locks.TakeAsync(database, missing, wait, mayUseCredit, cancellation).ConfigureAwait(false);
         if (outcome != LockOutcome.Busy) _taken.UnionWith(missing);
         _endBatch = locks.Depth;
@@ -161,10 +166,20 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
         return outcome;
     }
 
+    private bool AreAllWanted(List<WantedLock> wanted)
+    {
+        foreach (var one in _taken)
+            if (!wanted.Contains(one)) return false;
+        return true;
+    }
+
     /// <summary>Gives up the locks of earlier runs if this one needs others. The next request takes the wanted ones back in the same step.</summary>
     private void ReleaseUnwanted(List<WantedLock> wanted)
     {
         if (KeepsAll || _taken.Count == 0 || locks.Depth != _endBatch || _releases == MaxReleases) return;
+
+        // The usual case: an UPDATE by key has locked its row beforehand.
+        if (_taken.Count <= MaxSteps && AreAllWanted(wanted)) return;
         wanted.InsertRange(0, _taken.Where(one => one.Name.Kind == LockKind.Table));
         if (_taken.IsSubsetOf(wanted)) return;
         locks.ReleaseTo(_endBatch = _firstBatch);

@@ -78,15 +78,16 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         }
 
         if (refusal is { } refused) throw refused.ToError();
-        List<Task> earlier;
+        List<Task>? earlier = null;
         bool hasCredit;
         lock (_gate)
         {
-            earlier = [.. _admitted.Where(writes => request.Wanted.Any(writes.Excludes)).Select(writes => writes.Ended)];
+            foreach (var writes in _admitted)
+                if (writes.ExcludesAny(request.Wanted)) (earlier ??= []).Add(writes.Ended);
             hasCredit = _sessions.TryGiveCredit(session, request);
         }
 
-        await Task.WhenAll(earlier).ConfigureAwait(false);
+        if (earlier is not null) await Task.WhenAll(earlier).ConfigureAwait(false);
         return new LockGrant(ReadIndex.None) { IsServed = true, Term = lead.Term, HasCredit = hasCredit, Groups = session.TakenGroups };
     }
 
@@ -97,11 +98,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         {
             if (!_sessions.CanGrantAtOnce(request, NowMs)) return null;
             foreach (var writes in _admitted)
-            {
-                foreach (var wanted in request.Wanted)
-                    if (writes.Excludes(wanted)) return null;
-            }
-
+                if (writes.ExcludesAny(request.Wanted)) return null;
             if (_sessions.Ask(request, NowMs, out var session) is { } refusal) throw refusal.ToError();
             return new LockGrant(ReadIndex.None) { IsServed = true, Term = lead.Term, HasCredit = _sessions.TryGiveCredit(session, request) };
         }
@@ -110,7 +107,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     /// <inheritdoc cref="LockSessions.TryAdd"/>
     public bool TryAdd(LockRequest granted, ImmutableArray<WantedLock> batch)
     {
-        lock (_gate) return !_admitted.Any(writes => batch.Any(writes.Excludes)) && _sessions.TryAdd(granted, batch, NowMs);
+        lock (_gate) return !_admitted.Any(writes => writes.ExcludesAny(batch)) && _sessions.TryAdd(granted, batch, NowMs);
     }
 
     /// <summary>A new leader cannot tell until the sessions have reclaimed their locks.</summary>
@@ -256,6 +253,9 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     /// <param name="ofConstraints">The locks that earlier dry runs have found.</param>
     private sealed class Admitted(LeaderLocks leader, Proposal proposal, List<WantedLock> ofConstraints) : ILockGate
     {
+        /// <summary>Comparing this many locks costs less than hashing them.</summary>
+        private const int MaxScanned = 32;
+
         private TaskCompletionSource? _ended;
         private Dictionary<LockName, int>? _exclusions;
 
@@ -273,13 +273,18 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
 
         public Task Ended => (_ended ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
-        private IEnumerable<WantedLock> OfWrites => WantedLock.ToCommit(proposal.Database, proposal.Request.Writes);
+        private List<WantedLock> OfWrites => field ??= [.. WantedLock.ToCommit(proposal.Database, proposal.Request.Writes)];
 
         public void End() => _ended?.SetResult();
 
         public Admitted NextAttempt() => new(leader, proposal, ofConstraints);
 
-        public bool Excludes(WantedLock wanted) => wanted.Mode.IsAmong(ExclusionsOf(wanted.Name));
+        public bool ExcludesAny(ImmutableArray<WantedLock> locks)
+        {
+            foreach (var (name, mode) in locks)
+                if (mode.IsAmong(ExclusionsOf(name))) return true;
+            return false;
+        }
 
         public bool TryPass(RequiredLocks required)
         {
@@ -306,6 +311,14 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
 
         private int ExclusionsOf(LockName locked)
         {
+            if (ofConstraints is [] && OfWrites.Count <= MaxScanned)
+            {
+                var excluded = 0;
+                foreach (var (name, mode) in OfWrites)
+                    if (name.Item == locked.Item && name == locked) excluded |= mode.Exclusions();
+                return excluded;
+            }
+
             if (_exclusions is null)
             {
                 _exclusions = [];

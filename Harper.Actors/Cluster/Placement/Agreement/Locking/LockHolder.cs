@@ -17,6 +17,9 @@ internal sealed class LockHolder(ClusterLocks cluster)
     /// <summary>How often a request is repeated whose answer was lost.</summary>
     private const int MostRepeats = 3;
 
+    /// <summary>Room for this many is kept between transactions.</summary>
+    private const int UsualLocks = 64;
+
     /// <summary>A release that takes longer is left to the renewal.</summary>
     private static readonly TimeSpan ReleasePatience = TimeSpan.FromSeconds(1);
 
@@ -262,7 +265,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
         _batches.RemoveRange(depth, Depth - depth);
         _exclusions.Clear();
         _writeIntents = 0;
-        if (depth == 0) _exclusions.TrimExcess(16);
+        if (depth == 0) _exclusions.TrimExcess(UsualLocks);
         _batches.ForEach(Note);
     }
 
@@ -283,14 +286,15 @@ internal sealed class LockHolder(ClusterLocks cluster)
         lock (_gate)
         {
             _credit = null;
+            var sent = request.Step == LockStep.Reclaim ? Depth : _untold;
             return request with
             {
                 Session = _id,
                 Number = ++_number,
                 Term = _term,
                 Depth = Depth,
-                OfSession = [.. _ofSession.Keys],
-                Batches = request.Step == LockStep.Reclaim ? [.. _batches] : [.. _batches.TakeLast(_untold)],
+                OfSession = _ofSession.Count == 0 ? [] : [.. _ofSession.Keys],
+                Batches = sent == 0 ? [] : [.. _batches.TakeLast(sent)],
             };
         }
     }

@@ -65,6 +65,7 @@ internal sealed class LockQueues
     /// <summary>Ends the present request of an owner, and frees what it has got of it.</summary>
     public void Withdraw(LockOwner owner)
     {
+        if (owner is { Awaited.Count: 0, Taken: [] }) return;
         var (isWaiting, taken) = (owner.Awaited.TryPeek(out var awaited), owner.Taken);
         owner.Awaited.Clear();
         owner.Taken = [];
@@ -134,7 +135,7 @@ internal sealed class LockQueues
 
     private void Promote(LockName name, Entry entry)
     {
-        while (entry.Waiters.Find(waiter => !entry.IsBlocked(waiter, waiter.Awaited.Peek().Mode)) is { } next)
+        while (entry.FirstUnblocked() is { } next)
         {
             entry.Waiters.Remove(next);
             Grant(next, next.Awaited.Dequeue());
@@ -149,6 +150,13 @@ internal sealed class LockQueues
         public List<(LockOwner Owner, LockMode Mode)> Holders { get; } = new(1);
 
         public List<LockOwner> Waiters { get; } = [];
+
+        public LockOwner? FirstUnblocked()
+        {
+            foreach (var waiter in Waiters)
+                if (!IsBlocked(waiter, waiter.Awaited.Peek().Mode)) return waiter;
+            return null;
+        }
 
         public bool IsHeldBy(LockOwner? owner) => Holders.Exists(holder => holder.Owner == owner);
 

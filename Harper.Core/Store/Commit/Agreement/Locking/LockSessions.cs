@@ -73,7 +73,7 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
         if (session.Credit is not null && session.Batches.Count + request.Batches.Length == request.Depth) Grant(session, request.Batches);
 
         // A restarted statement replaces its locks. Those that it still needs must not pass to a waiter in between.
-        var replaced = takes ? session.Batches.Skip(request.Depth).ToList() : [];
+        var replaced = takes && session.Batches.Count > request.Depth ? session.Batches.Skip(request.Depth).ToList() : [];
         session.Batches.RemoveRange(session.Batches.Count - replaced.Count, replaced.Count);
         var outcome = !Keep(session, request) ? LockRefusal.Lost : takes ? Take(session, request) : null;
         foreach (var batch in replaced) Queues.Release(session, batch);

@@ -59,6 +59,14 @@ internal sealed class RequiredLocks(DatabaseName database)
     /// <summary>The lookups whose result a concurrent insert or update could have changed.</summary>
     public List<(TableDefinition Table, Func<RowSpace, IEnumerable<RecordKey>> Find)> Lookups { get; } = [];
 
+    /// <summary><see cref="Held"/> as the leader is asked for them, with the write intents.</summary>
+    public List<WantedLock> ToRequest()
+    {
+        var wanted = new List<WantedLock>(Held.Count + 2);
+        foreach (var one in Held) wanted.AddRange(one.Locks.AsSpan());
+        return wanted;
+    }
+
     public void AddWrite(TableDefinition table, in LocalWrite write)
     {
         AddTable(table, LockMode.RowExclusive);

@@ -36,6 +36,9 @@ internal enum LockKind : byte
 internal readonly record struct LockName(DatabaseName Database, string Table, LockKind Kind, ulong Item)
 {
     public LockName OfItsTable => this with { Kind = LockKind.Table, Item = 0 };
+
+    /// <summary>A lock is hashed many times, and its database hardly ever tells two apart.</summary>
+    public override int GetHashCode() => HashCode.Combine(Table, Kind, Item);
 }
 
 /// <summary>A lock in one of its modes.</summary>
@@ -48,6 +51,9 @@ internal readonly record struct WantedLock(LockName Name, LockMode Mode)
     public bool IsOfWriter => this is { Name.Kind: LockKind.Table, Mode: LockMode.RowExclusive };
 
     public bool StopsWriters => Name.Kind == LockKind.Table && Mode.Excludes(LockMode.RowExclusive);
+
+    /// <summary>The name includes a hash of the key.</summary>
+    public override int GetHashCode() => Name.GetHashCode() + (int)Mode;
 
     /// <summary>The write intent of the row that this lock is on.</summary>
     public WantedLock WriteIntent(LockMode mode) => this with { Name = Name with { Kind = LockKind.WriteIntent }, Mode = mode };
