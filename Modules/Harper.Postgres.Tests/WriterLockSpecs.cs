@@ -80,6 +80,15 @@ public sealed class WriterLockSpecs(Voters voters) : IClassFixture<Voters>
     [InlineData("n BETWEEN 5 AND 10", "UPDATE p SET n = 11 WHERE id = 5", "UPDATE p SET n = 11 WHERE id = 1")]
     [InlineData("n > 50", "INSERT INTO p VALUES (2, 'y', 50)", "INSERT INTO p VALUES (3, 'z', 70000)")]
     [InlineData("id = 1 OR id = 5", "DELETE FROM c", "DELETE FROM p WHERE id = 5")]
+    [InlineData("id = 7 OR u = 'b'", "DELETE FROM p WHERE id = 1", "DELETE FROM p WHERE id = 5")]
+    [InlineData("id = 7 OR n + 1 = 51", "DELETE FROM c", "DELETE FROM p WHERE id = 5")]
+    [InlineData("id = ANY ('{1, 3}')", "INSERT INTO p VALUES (2)", "INSERT INTO p VALUES (3)")]
+    [InlineData("id = ANY (ARRAY[1, 3]::bigint[])", "INSERT INTO p VALUES (2)", "INSERT INTO p VALUES (3)")]
+    [InlineData("id <> ALL ('{1}')", "DELETE FROM c", "INSERT INTO p VALUES (3)")]
+    [InlineData("u = ANY ('{\"x,y\"}')", "DELETE FROM c", "INSERT INTO p VALUES (3, 'x,y')")]
+    [InlineData("u = 'xyz'::varchar(1)", "DELETE FROM c", "INSERT INTO p VALUES (3, 'x')")]
+    [InlineData("'3' = id", "INSERT INTO p VALUES (2)", "INSERT INTO p VALUES (3)")]
+    [InlineData("2::int < id", "INSERT INTO p VALUES (2)", "INSERT INTO p VALUES (3)")]
     [InlineData("id = 1 AND n < (SELECT max(n) FROM p)", "DELETE FROM c", "DELETE FROM p WHERE id = 5")]
     public async Task A_serializable_transaction_should_conflict_only_over_what_it_has_read(string read, string outside, string inside)
     {
@@ -90,6 +99,41 @@ public sealed class WriterLockSpecs(Voters voters) : IClassFixture<Voters>
             await SucceedAsync(writer, write);
             Assert.Equal($"{answer}; ready I", await reader.AskAsync("COMMIT"));
         }
+    }
+
+    [Theory]
+    [InlineData("a = 0 AND b = 'x'", "UPDATE k SET n = 1 WHERE b = 'xy'", "UPDATE k SET n = 1 WHERE a = 0 AND b = 'x'")]
+    [InlineData("a = 0 AND b IN ('', 'z')", "INSERT INTO k VALUES (256, '')", "INSERT INTO k VALUES (0, '')")]
+    [InlineData("a = 256", "DELETE FROM k WHERE a = 0", "DELETE FROM k WHERE a = 256")]
+    [InlineData("a = 7", "INSERT INTO k VALUES (8, 'x')", "UPDATE k SET a = 7 WHERE a = 256")]
+    [InlineData("a = 7", "INSERT INTO k VALUES (8, 'x')", "INSERT INTO k VALUES (7, repeat('x', 300))")]
+    [InlineData("b = 'z'", "DELETE FROM c", "INSERT INTO k VALUES (9, 'z')")]
+    public async Task A_serializable_read_by_a_composite_key_should_conflict_only_over_its_prefix(string read, string outside, string inside)
+    {
+        using PgProbe reader = await FilledAsync(), writer = await OpenAsync(1);
+        await SucceedAsync(reader, "CREATE TABLE IF NOT EXISTS k (a int, b text, n int, PRIMARY KEY (a, b))");
+        await SucceedAsync(reader, "DELETE FROM k; INSERT INTO k VALUES (0, 'x'), (0, 'xy'), (256, 'x')");
+        foreach (var (write, answer) in new[] { (outside, "COMMIT"), (inside, "error 40001") })
+        {
+            await SucceedAsync(reader, $"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT * FROM k WHERE {read}; INSERT INTO job (n) VALUES (0)");
+            await SucceedAsync(writer, write);
+            Assert.Equal($"{answer}; ready I", await reader.AskAsync("COMMIT"));
+        }
+    }
+
+    [Theory]
+    [InlineData(2, "COMMIT")]
+    [InlineData(3, "error 40001")]
+    public async Task A_serializable_read_should_conflict_only_over_the_keys_of_an_array_parameter(int inserted, string answer)
+    {
+        using PgProbe reader = await FilledAsync(), writer = await OpenAsync(1);
+        await SucceedAsync(reader, "BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO job (n) VALUES (0)");
+        var read = await reader.SendAsync(
+            Message('P', "", "SELECT n FROM p WHERE id = ANY ($1)", (short)0),
+            Message('B', "", "", (short)0, (short)1, 5, "{1,3}"u8.ToArray(), (short)0), Message('E', "", 0), Message('S'));
+        Assert.Equal("10; SELECT 1; ready T", read);
+        await SucceedAsync(writer, $"INSERT INTO p VALUES ({inserted})");
+        Assert.Equal($"{answer}; ready I", await reader.AskAsync("COMMIT"));
     }
 
     [Fact]

@@ -11,9 +11,6 @@ namespace Harper.Actors.Postgres;
 /// <summary>The moment that a transaction above READ COMMITTED reads, and for a serializable one what it has read (ADR 36).</summary>
 internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool isSerializable) : IDisposable
 {
-    /// <summary>A transaction that reads more spans of a table depends on all of it.</summary>
-    private const int MaxSpans = 10_000;
-
     /// <summary>For each table the spans that were read, or null for the whole table.</summary>
     private readonly Dictionary<(DatabaseName Database, TableName Table), HashSet<ReadSpan>?> _searched = [];
 
@@ -54,7 +51,7 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
         var name = (table.Database, table.Definition.Name);
         if (!_searched.TryGetValue(name, out var known)) known = [];
         known?.UnionWith(spans ?? []);
-        _searched[name] = spans is null || table.Definition.IsPending || known?.Count > MaxSpans ? null : known;
+        _searched[name] = spans is null || table.Definition.IsPending || known?.Count > ReadSpan.MaxOfTable ? null : known;
     }
 
     /// <summary>Fails if what the transaction has read of a table has changed since its snapshot.</summary>

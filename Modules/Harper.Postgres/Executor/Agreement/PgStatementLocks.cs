@@ -276,7 +276,10 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
     {
         if (NarrowStatements.OnlyUpserts(statement, table)) return [];
         var values = Values();
-        return ReadSpan.Of(statement, table, number => number <= values.Length ? (values[number - 1], Prepared!.Types[number - 1]) : (null, PgType.Unknown));
+        return new ReadSpanFinder(table, Parameter).Find(statement);
+
+        (object?, PgType) Parameter(int number) =>
+            number <= values.Length ? (values[number - 1], Prepared!.Types[number - 1]) : (null, PgType.Unknown);
     }
 
     private Task PrepareTablesAsync(bool isBlind)

@@ -1,103 +1,84 @@
+using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Postgres;
 
-/// <summary>A range of the primary key or of an indexed column that a serializable transaction has read.</summary>
+/// <summary>A range of the primary key or of an index that a serializable transaction has read.</summary>
 /// <param name="From">Inclusive, like <paramref name="To"/>. Null is unbounded.</param>
 internal readonly record struct ReadSpan(string Column, RecordKey? From, RecordKey? To)
 {
+    /// <summary>A transaction that reads more spans of a table depends on all of it.</summary>
+    public const int MaxOfTable = 10_000;
+
     /// <summary>Other commits wait during the comparison, so a span with more rows counts as the whole table.</summary>
     private const int MaxRows = 10_000;
 
+    /// <summary>Set for a multicolumn index. <see cref="Column"/> is then its name, and <see cref="From"/> the prefix of the entries.</summary>
+    private int? IndexId { get; init; }
+
     public static ReadSpan OfKey(TableDefinition table, RecordKey key) => new(table.PrimaryKey, key, key);
 
-    /// <summary>The spans outside of which no row can affect a statement. Null if it may depend on the whole table.</summary>
-    /// <param name="parameter">Gives the value and type of a parameter by its number.</param>
-    public static List<ReadSpan>? Of(PgStatement statement, PgTable table, Func<int, (object? Value, PgType Type)> parameter)
+    /// <summary>The rows that have these values in the leading columns of a multicolumn index.</summary>
+    public static ReadSpan OfPrefix(TableDefinition table, DeclaredIndex index, object[] values)
     {
-        var where = statement switch
-        {
-            PgStatement.Read { Query: PgQuery.Select { With: [], From: PgFrom.Table { Columns: [] } } select } => select.Where,
-            PgStatement.Change { From: null } change => change.Where,
-            _ => null,
-        };
-        if (where is null || statement.Tables.Count != 1 || table.Definition is not { Declaration: not null, Derived.Items.IsEmpty: true }) return null;
-
-        List<ReadSpan>? points = null;
-        ReadSpan? range = null;
-        foreach (var condition in Conjuncts(where))
-        {
-            if (condition.Sides is not [PgTerm.Named named, _, ..] || table.Find(named.Path[^1].Value) is not { } column) continue;
-            if (column.Attribute is { IsPrimaryKey: false, Indexed: false }) continue;
-            var step = condition.Sign switch { ">" => 1, "<" => -1, _ => 0 };
-            var keys = condition.Sides.Skip(1).Select(term => KeyOf(table, column, ValueOf(term), step)).ToList();
-            if (keys.Contains(null)) continue;
-            if (condition.Sign is "=" or "in")
-            {
-                if (points is null || column.Attribute.IsPrimaryKey) points = keys.ConvertAll(key => new ReadSpan(column.Name, key, key));
-            }
-            else if (condition.Sign is "<" or "<=" or ">" or ">=" && column.Type.Form == PgForm.Whole)
-            {
-                var known = range ?? new ReadSpan(column.Name, null, null);
-                if (known.Column == column.Name) range = condition.Sign[0] == '<' ? known with { To = keys[0] } : known with { From = keys[0] };
-            }
-        }
-
-        return points ?? (range is { } only ? [only] : null);
-
-        (object? Value, PgType Type) ValueOf(PgTerm term) => term switch
-        {
-            PgTerm.Constant constant => (constant.Value, constant.Type),
-            PgTerm.Parameter given => parameter(given.Number),
-            _ => (null, PgType.Unknown),
-        };
+        var (record, prefix) = (new RecordBuilder(new ShapeCache(1)), new ByteBuilder(64));
+        foreach (var (name, value) in index.Attributes.Zip(values)) record.Set(name, SqlCodec.Encode(value));
+        var leading = index with { Attributes = index.Attributes[..values.Length] };
+        new DeclaredEntries(computed: null).WriteValues(prefix, table, leading, record.Build());
+        return new(index.Name, new RecordKey(prefix.Written.ToArray()), null) { IndexId = index.Id };
     }
+
+    /// <summary>The rows that a multicolumn index lists without their values, for example because one is too long.</summary>
+    public static ReadSpan OfUnindexed(DeclaredIndex index) =>
+        new(index.Name, new RecordKey(DeclaredIndex.Odd.ToArray()), null) { IndexId = index.Id };
 
     /// <summary>Whether a row of the span may have been inserted, updated or deleted between two snapshots.</summary>
     public bool HasChanged(TableDefinition table, IReadView then, IReadView now)
     {
         if (now.Catalog.Find(table.Name) is not { } current || current.Id != table.Id) return true;
-        if (Column != table.PrimaryKey && (table.Find(Column) is not { Indexed: true } || current.Find(Column) is not { Indexed: true })) return true;
+        if (!CanScan(then, table) || !CanScan(now, current)) return true;
         return KeysIn(then, table).Concat(KeysIn(now, current)).Index()
             .Any(row => row.Index > 2 * MaxRows || then.ReadRow(table, row.Item)?.Latest != now.ReadRow(current, row.Item)?.Latest);
     }
 
-    private static IEnumerable<PgTerm.Operator> Conjuncts(PgTerm condition) => condition switch
+    /// <summary>Two zeros end each value of an entry, and the row's key follows the last one.</summary>
+    private static RecordKey KeyOfEntry(ReadOnlySpan<byte> entry, int columns)
     {
-        PgTerm.Operator { Sign: "and" } all => all.Sides.SelectMany(Conjuncts),
-        PgTerm.Operator one => [one],
-        _ => [],
-    };
-
-    /// <summary>Null unless the value is compared exactly as it is stored.</summary>
-    /// <param name="step">Makes an exclusive bound of integers inclusive.</param>
-    private static RecordKey? KeyOf(PgTable table, PgColumn column, (object? Value, PgType Type) given, int step)
-    {
-        object? stored = given.Value switch
-        {
-            double number when column.Type.Form == PgForm.Whole && given.Type.Form == PgForm.Whole && Math.Abs(number) < 1L << 52 => number + step,
-            string text when column.Type == PgType.Uuid && Guid.TryParse(text, out var uuid) => uuid.ToString(),
-            string text when (column.Type == PgType.Text || column.Type == PgType.Varchar) && given.Type != PgType.Bpchar => text,
-            _ => null,
-        };
-        if (stored is null) return null;
-        try
-        {
-            return KeyName.Of(SqlCodec.Encode(stored), column.Attribute.IsPrimaryKey ? table.Definition.KeyType : null).Key;
-        }
-        catch (KeyFormatException)
-        {
-            return null;
-        }
+        var end = DeclaredIndex.Odd;
+        for (var left = entry.StartsWith(end) ? 1 : columns; left > 0; left--) entry = entry[(entry.IndexOf(end) + end.Length)..];
+        return new RecordKey(entry.ToArray());
     }
 
     private static ReadOnlyMemory<byte>? BoundOf(RecordKey? key) =>
         key is { } bound ? new ReadOnlyMemory<byte>(bound.Span.ToArray()) : default(ReadOnlyMemory<byte>?);
 
+    private bool CanScan(IReadView view, TableDefinition table) => IndexId is null
+        ? Column == table.PrimaryKey || table.Find(Column) is { Indexed: true }
+        : IndexOf(table) is not null && view.StoreOf(table) is not null;
+
+    private DeclaredIndex? IndexOf(TableDefinition table)
+    {
+        var (id, name) = (IndexId, Column);
+        return table.Indexes.FirstOrDefault(index => index.Id == id && index.Name == name);
+    }
+
     private IEnumerable<RecordKey> KeysIn(IReadView view, TableDefinition table)
     {
+        if (IndexOf(table) is { } index)
+        {
+            var start = StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
+            byte[] prefix = [.. start, .. From!.Value.Span];
+            using var cursor = view.StoreOf(table)!.Snapshot.Cursor(Family.Index);
+            for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+                yield return KeyOfEntry(cursor.Key[start.Length..], index.Attributes.Length);
+            yield break;
+        }
+
         if (Column != table.PrimaryKey)
         {
             using var entries = view.ScanIndex(table, table.Find(Column)!, new IndexRange(BoundOf(From), To: BoundOf(To)));
