@@ -11,12 +11,15 @@ internal static class PgbenchCommand
 {
     private const int Turns = 3, Clients = 12;
 
-    /// <summary>The JIT optimizes a method after a number of calls, and needs time for that beside the load.</summary>
-    private const int WarmingSecondsPerNode = 10;
+    private const int TpccWarmUp = 10;
 
-    private static readonly PgbenchWorkload[] Workloads =
+    /// <summary>Each has its warm-up in seconds per node. The JIT needs less time for a workload that shares code with the one before.</summary>
+    private static readonly (PgbenchWorkload Workload, int WarmUp)[] Workloads =
     [
-        new(IsSelectOnly: true, "prepared"), new(IsSelectOnly: true, "simple"), new(IsSelectOnly: false, "prepared"), new(IsSelectOnly: false, "simple"),
+        (new(IsSelectOnly: true, "prepared"), 5),
+        (new(IsSelectOnly: true, "simple"), 2),
+        (new(IsSelectOnly: false, "prepared"), 10),
+        (new(IsSelectOnly: false, "simple"), 2),
     ];
 
     private static readonly Option<int> Scale = new("--scale") { Description = "Branches, with 100,000 accounts each", DefaultValueFactory = _ => 4 };
@@ -45,12 +48,13 @@ internal static class PgbenchCommand
                 using var ours = new HarperBank(build, Path.Combine(folder, $"ours-{nodes}"), nodes);
                 using var theirs = new PostgresBank(postgres, Path.Combine(folder, $"postgres-{nodes}"), nodes);
                 Console.WriteLine($"| `pgbench -i -s {parse.GetValue(Scale)}` | {nodes} | {Filled(ours)} | {Filled(theirs)} | |");
-                foreach (var workload in Workloads)
-                    Console.WriteLine(Row($"{workload}", ours, theirs, (bank, seconds) => pgbench.Measure(bank, workload, Clients, seconds)));
+                foreach (var (workload, warmUp) in Workloads)
+                    Console.WriteLine(Row($"{workload}", warmUp, ours, theirs, (bank, seconds) => pgbench.Measure(bank, workload, Clients, seconds)));
                 if (parse.GetValue(Warehouses) is not (> 0 and var warehouses)) continue;
                 var tpcc = new TpccRun(pgbench, folder, warehouses);
                 foreach (var bank in (IBank[])[ours, theirs]) tpcc.Load(bank);
-                var row = Row($"derived from TPC-C, {warehouses} warehouses", ours, theirs, (bank, seconds) => tpcc.Measure(bank, Clients, 2 * seconds));
+                var title = $"derived from TPC-C, {warehouses} warehouses";
+                var row = Row(title, TpccWarmUp, ours, theirs, (bank, seconds) => tpcc.Measure(bank, Clients, seconds));
                 foreach (var bank in (IBank[])[ours, theirs]) tpcc.CheckConsistency(bank);
                 Console.WriteLine(row);
             }
@@ -67,10 +71,10 @@ internal static class PgbenchCommand
 
         string Filled(IBank bank) => $"{pgbench.Fill(bank, parse.GetValue(Scale)).TotalSeconds:0.0} s";
 
-        string Row(string name, IBank ours, IBank theirs, Func<IBank, int, TransferFigures> measure)
+        string Row(string name, int warmUp, IBank ours, IBank theirs, Func<IBank, int, TransferFigures> measure)
         {
             var (nodes, seconds) = (ours.Connections.Count, Scaled(parse.GetValue(Seconds)));
-            measure(ours, Scaled(WarmingSecondsPerNode * nodes));
+            measure(ours, Scaled(warmUp * nodes));
             measure(theirs, 1);
 
             // The speed of a shared machine changes within seconds, so the two systems take turns.
