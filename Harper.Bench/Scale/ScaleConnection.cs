@@ -53,7 +53,7 @@ internal sealed class ScaleConnection : IDisposable
     public void CreateOrders(long rows)
     {
         Execute("CREATE TABLE orders (id bigint PRIMARY KEY, customer int, cents int, note text)");
-        Insert("orders", 0, rows, id => $"{id % 1000}, {id % 9973}, 'note {id}'");
+        Copy("orders", Enumerable.Sequence(0, rows - 1, 1L).Select(id => $"{id}\t{id % 1000}\t{id % 9973}\tnote {id}\n"));
     }
 
     public void Dispose() => _connection.Dispose();

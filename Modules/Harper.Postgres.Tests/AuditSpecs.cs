@@ -44,7 +44,9 @@ public sealed class AuditSpecs(Kennel kennel) : IClassFixture<Kennel>
             "DROP TABLE rolled_back", "CREATE TABLE success", "CREATE TABLE failed 42P07", "TRUNCATE TABLE rolled_back",
             "ALTER TABLE rolled_back", "DROP TABLE success",
         ];
-        await AssertLinesAsync("ddl", [.. lines.Select(line => $"admin postgres {line} database=data name=ddl")]);
+        var expected = Array.ConvertAll(lines, line => $"admin postgres {line} database=data name=ddl");
+        expected[^2] += " add_column=n";
+        await AssertLinesAsync("ddl", expected);
     }
 
     [Fact]

@@ -67,6 +67,7 @@ public sealed partial class CatalogSpecs(Kennel kennel) : IClassFixture<Kennel>
             """);
         Assert.Equal("", await pair.RunAsync(pair.Ours, "pg_dump", "--schema-only", "--file", folder.Below("dump.sql")));
         Assert.DoesNotContain("ERROR", await copy.LoadAsync(copy.Real, folder.Below("dump.sql"), "--quiet"));
+        await pair.RunAsync(pair.Ours, "psql", "-Xc", "DROP TABLE served");
         var said = await copy.LoadAsync(copy.Ours, folder.Below("dump.sql"), "--quiet");
         Assert.Contains("WARNING:  \"loose\" had another consistency", said);
         Assert.Contains("ERROR:  taking the residency of \"spread\" from a dump", said);
@@ -75,7 +76,11 @@ public sealed partial class CatalogSpecs(Kennel kennel) : IClassFixture<Kennel>
 
         var loose = await DatabasePair.CreateAsync(kennel, "placed_loosely");
         await loose.RunAsync(loose.Ours, "psql", "-Xc", $"ALTER DATABASE {loose.Name} SET harper.consistency = eventual");
-        Assert.Contains("WARNING:  \"served\" gets the eventual consistency", await loose.LoadAsync(loose.Ours, folder.Below("dump.sql"), "--quiet"));
+        said = await loose.LoadAsync(loose.Ours, folder.Below("dump.sql"), "--quiet");
+        Assert.Contains("WARNING:  \"served\" gets the eventual consistency", said);
+        Assert.Contains("WARNING:  \"served\" is not exported", said);
+        Assert.False(kennel.Node.Databases.Find(new(loose.Name))!.Engine.Catalog.Find(new("served"))!.Exported);
+        Assert.Contains("also exports the path /served", await loose.RunAsync(loose.Ours, "psql", "-Xc", "ALTER TABLE served SET (export)"));
     }
 
     [Fact]

@@ -546,6 +546,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
             await probe.SendAsync(
                 Message('P', "", Endless, (short)0), Message('B', "", "", 0, (short)0), Message('E', "", 2), Message('E', "", 1), Message('S')));
         Assert.Equal("SET; error 57014; ready I", await probe.AskAsync("SET statement_timeout = 20; SELECT pg_sleep(20)"));
+        Assert.Contains("due to statement timeout", probe.Complaint);
         await using var db = await Kennel.OpenAsync(_node.Address);
         await using var command = new NpgsqlCommand(Endless, db);
         await using var rows = await command.ExecuteReaderAsync();

@@ -111,7 +111,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         catch (Exception failure) when (failure is not (IOException or PgFarewell))
         {
             if (failure is OperationCanceledException && _ending.IsCancellationRequested) throw SentAway();
-            _replies.Error(server.ErrorOf(failure), _text, isFatal: false);
+            _replies.Error(server.ErrorOf(failure is OperationCanceledException ? session.TakeCancellation() : failure), _text, isFatal: false);
             _transaction.Fail();
             if (!_transaction.IsInBlock) session.Audit.RollBack();
             if (!_transaction.IsInBlock) await session.ClosePortalsOfTransactionAsync().ConfigureAwait(false);

@@ -16,7 +16,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     private readonly Dictionary<string, PgPortal> _portals = [];
     private readonly MemoryLease _lease = new(parts.Data.Memory);
     private volatile PgPortal? _running;
-    private volatile bool _isTerminated;
+    private volatile bool _isTerminated, _isCancelRequested;
     private CancellationTokenRegistration? _onClose;
     private Caller? _checked;
     private long _bytes, _leased;
@@ -63,7 +63,20 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public void MarkTerminated() => _isTerminated = true;
 
     /// <summary>Safe for any thread.</summary>
-    public void Cancel() => _ = _running?.Cancelling.CancelAsync();
+    public void Cancel()
+    {
+        if (_running is not { } portal) return;
+        _isCancelRequested = true;
+        _ = portal.Cancelling.CancelAsync();
+    }
+
+    /// <summary>The error of a cancelled statement. Drivers tell the two causes apart by its text.</summary>
+    public OperationError TakeCancellation()
+    {
+        var isTimeout = !_isCancelRequested && Transaction.Settings.Timeout("statement_timeout") is not null;
+        _isCancelRequested = false;
+        return PgError.Of("57014", $"canceling statement due to {(isTimeout ? "statement timeout" : "user request")}");
+    }
 
     /// <summary>Works on a portal until the client cancels that, goes away, or has waited as long as it wants to.</summary>
     public async ValueTask<T> WatchAsync<T>(PgPortal portal, Func<ValueTask<T>> work)

@@ -62,6 +62,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             var lowering = await PgLowering.OfAsync(_statement, _transaction.ContextOf(host), [.. portal.Prepared.Types], null).ConfigureAwait(false);
             var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering);
             edit(draft);
+            ExportConflicts.Warn(draft);
             RefuseWiderGrants(database, draft);
             RenameInPlace(database, draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);

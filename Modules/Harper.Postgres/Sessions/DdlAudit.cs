@@ -21,7 +21,7 @@ internal sealed class DdlAudit(PgSession session)
     public async Task<string> RecordAsync(PgDefinition statement, Task<string> running)
     {
         if (statement is Maintain) return await running.ConfigureAwait(false);
-        var audited = EventOf(statement.Tag, $"database={session.Transaction.Settings.Database} name={NamesOf(statement)}");
+        var audited = EventOf(statement.Tag, $"database={session.Transaction.Settings.Database} name={NamesOf(statement)}{DetailsOf(statement)}");
         try
         {
             var tag = await running.ConfigureAwait(false);
@@ -58,9 +58,31 @@ internal sealed class DdlAudit(PgSession session)
 
     public void Fail(AuditEvent audited, Exception failure)
     {
-        var state = failure is OperationError error ? PgError.StateOf(error) : null;
+        var state = failure switch { OperationError error => PgError.StateOf(error), OperationCanceledException => "57014", _ => null };
         _log.Write(audited, state switch { "42501" => AuditOutcome.Denied, "40003" => AuditOutcome.Unknown, _ => AuditOutcome.Failed }, state);
     }
+
+    private static string DetailsOf(PgDefinition statement) => statement switch
+    {
+        CreateIndex { Name: { } index } => $" index={index}",
+        Alter alter => string.Concat(alter.Steps.Select(DetailOf)),
+        _ => "",
+    };
+
+    private static string DetailOf(PgAlteration step) => step switch
+    {
+        PgAlteration.Rename { IsOfSchema: true } move => $" set_schema={move.To}",
+        PgAlteration.Rename rename => $" rename_to={rename.To}",
+        PgAlteration.AddColumn add => $" add_column={add.Name}",
+        PgAlteration.DropColumn drop => $" drop_column={drop.Column}",
+        PgAlteration.RenameColumn rename => $" rename_column={rename.Column} to={rename.To}",
+        PgAlteration.SetType change => $" alter_column={change.Column}",
+        PgAlteration.SetDefault change => $" alter_column={change.Column}",
+        PgAlteration.SetRequired change => $" alter_column={change.Column}",
+        PgAlteration.AddConstraint add => $" add_constraint={add.Name}",
+        PgAlteration.DropConstraint drop => $" drop_constraint={drop.Name}",
+        _ => "",
+    };
 
     /// <summary>Only names are logged, because the constants of a statement may be secrets.</summary>
     private static string NamesOf(PgDefinition statement)

@@ -72,12 +72,9 @@ internal static class AgreedFlows
     /// <param name="peers">Each with what it has last said.</param>
     public static Reach Survey(MembershipSnapshot known, IDatabaseDirectory databases, IEnumerable<(PeerPlan Plan, Standing? Heard)> peers)
     {
-        var tables = (
-            from database in databases.All
-            from table in database.Engine.Catalog.Tables.Values.Concat(database.Engine.Catalog.Hidden.Values.Where(each => each.Declaration is null))
-            where table.IsAgreed && IsForAll(known.Settings, database.Name, table)
-            select (Database: database.Name, table.Name)).ToLookup(each => each.Database, each => each.Name);
-        var (own, apart, unfed) = (tables.Select(each => each.Key).ToList(), new List<NodeName>(), new List<NodeName>());
+        // This runs for each round of greetings, so the tables are enumerated only as far as needed.
+        var own = databases.All.Select(database => database.Name).Where(name => TablesOf(name).Any()).ToList();
+        var (apart, unfed) = (new List<NodeName>(), new List<NodeName>());
         foreach (var (peer, heard) in peers)
         {
             var links = own.Union(heard?.Reach?.Databases ?? []).Select(name => LinkOf(known, peer, name, databases.Find(name)?.Engine.Catalog)).ToList();
@@ -95,7 +92,12 @@ internal static class AgreedFlows
             Databases = [.. own],
         };
 
-        bool Passes(TableFilter filter, DatabaseName database) => !filter.IsNone && tables[database].All(filter.Allows);
+        bool Passes(TableFilter filter, DatabaseName database) => filter == TableFilter.All || (!filter.IsNone && TablesOf(database).All(filter.Allows));
+
+        IEnumerable<TableName> TablesOf(DatabaseName database) => databases.Find(database)?.Engine.Catalog is not { } catalog ? [] :
+            from table in catalog.Tables.Values.Concat(catalog.Hidden.Values.Where(each => each.Declaration is null))
+            where table.IsAgreed && IsForAll(known.Settings, database, table)
+            select table.Name;
     }
 
     private static IEnumerable<TableName> Filled(IDatabaseHandle database) => database.Engine.Catalog.Tables.Values

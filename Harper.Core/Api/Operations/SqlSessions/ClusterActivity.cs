@@ -47,7 +47,7 @@ internal sealed class ClusterActivity
     {
         [] => null,
         [var only] when _isVisible(only) => only,
-        [_] => throw OperationError.Forbidden("Only a super_user may cancel or terminate the session of another user"),
+        [_] => throw new OperationError(403, "Only a super_user may cancel or terminate the session of another user"),
         _ => throw OperationError.Bad($"Sessions on several nodes have the process ID {pid}, so none was signalled"),
     };
 }

@@ -31,6 +31,14 @@ internal static class DumpedOptions
             throw PgError.NotServed($"taking the residency of \"{table.Name}\" from a dump", $"{remedy}; or have it on all nodes, with --no-comments");
         if (dumped.Placement != table.Placement)
             draft.Notices.Add(("01000", $"\"{table.Name}\" had another consistency when it was dumped: to keep that, {remedy}"));
+        if (dumped.IsExported && !table.IsExported && ExportConflicts.IsTaken(draft, table.Name))
+        {
+            // A restored copy must not receive the requests that are meant for the original.
+            draft.Notices.Add(("01000", $"\"{table.Name}\" is not exported, because another database serves its path: "
+                + "once that has ended, run ALTER TABLE with SET (export = true)"));
+            dumped = dumped with { IsExported = false };
+        }
+
         return table with { IsExported = dumped.IsExported, ReadLeases = dumped.ReadLeases, Comment = start == 0 ? null : comment[..(start - 1)] };
     }
 
