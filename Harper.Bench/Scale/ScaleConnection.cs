@@ -53,6 +53,7 @@ internal sealed class ScaleConnection : IDisposable
     public void CreateOrders(long rows)
     {
         Execute("CREATE TABLE orders (id bigint PRIMARY KEY, customer int, cents int, note text)");
+        if (rows == 0) return;
         Copy("orders", Enumerable.Sequence(0, rows - 1, 1L).Select(id => $"{id}\t{id % 1000}\t{id % 9973}\tnote {id}\n"));
     }
 

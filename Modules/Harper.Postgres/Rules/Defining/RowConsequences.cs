@@ -15,6 +15,7 @@ internal sealed record TableChange(TableDeclaration? Before, TableDeclaration Af
 internal sealed class RowConsequences
 {
     private readonly SchemaDraft _draft;
+    private readonly Func<string, bool> _isLarge;
 
     /// <summary>The tables that the statement changes or fills, and the children of the latter.</summary>
     private readonly List<TableChange> _all;
@@ -22,7 +23,7 @@ internal sealed class RowConsequences
     /// <param name="avoidsRewrite">Whether columns of the table with this name are added and dropped without a rewrite.</param>
     public RowConsequences(SchemaDraft draft, PendingRows pending, Func<string, bool> avoidsRewrite)
     {
-        _draft = draft;
+        (_draft, _isLarge) = (draft, avoidsRewrite);
         var changes = draft.Schema.ChangesSince(draft.Before);
         var filled = draft.Fills.Keys.Select(fill => fill.Table).Distinct().ToList();
         var names = changes.Select(change => change.After).OfType<TableDeclaration>().Select(table => table.Name)
@@ -74,18 +75,19 @@ internal sealed class RowConsequences
         index is { IsUnique: true, IsValid: true } && change.Before?.Indexes.Any(old => old.Name == index.Name) != true));
 
     /// <summary>The leader then validates again in slices, which concurrent writes would restart.</summary>
-    public bool ValidatesUncommittedRows => Related.Concat(Changed.Select(change => change.After.Name))
-        .Any(name => Written.Contains(name) || _draft.Schema.Table(name) is { Life.Began: 0 });
+    public bool ValidatesUncommittedRows => Changed.Exists(change => _isLarge(change.After.Name))
+        && Related.Concat(Changed.Select(change => change.After.Name)).Any(name => Written.Contains(name) || _draft.Schema.Table(name) is { Life.Began: 0 });
 
     /// <summary>The tables whose rows must not change between the validation of a foreign key and the commit.</summary>
     public IEnumerable<string> Related => OfChangedKeys.Concat(OfWrittenKeys);
 
-    /// <summary>A rewrite preserves a foreign key only if the transaction has written to neither of its tables.</summary>
+    /// <summary>A rewrite preserves a foreign key only if the transaction has written to neither of its tables. Small ones need no slices.</summary>
     private IEnumerable<string> OfWrittenKeys =>
         from change in Rewritten
         let children = _draft.Schema.ReferencesTo(change.After.Name).Select(reference => reference.Child.Name)
         from other in change.After.ForeignKeys.Select(key => key.Table).Concat(children)
         where Written.Contains(change.Before!.Name) || Written.Contains(other)
+        where _isLarge(change.Before!.Name) || _isLarge(other)
         select other;
 
     /// <summary>The tables of foreign keys that are new, or whose columns get new values.</summary>
