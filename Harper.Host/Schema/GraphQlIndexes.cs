@@ -9,7 +9,9 @@ internal static class GraphQlIndexes
 {
     public static TableSpec AddTo(TableSpec spec, GraphQLObjectTypeDefinition type, List<string> problems)
     {
-        var taken = spec.Derived.Items.Count(derived => derived is { Indexed: true, Relationship: null } && IsPossible([derived.Name], taken: 0));
+        var taken = 0;
+        foreach (var derived in spec.Derived.Items)
+            if (derived is { Indexed: true, Relationship: null } && IsPossible([derived.Name], taken)) taken++;
         List<ImmutableArray<string>> indexes = [];
         foreach (var directive in type.Directives?.Items.Where(directive => directive.Name.StringValue == "index") ?? [])
         {
@@ -33,9 +35,8 @@ internal static class GraphQlIndexes
         {
             var problem = IndexDeclarations.Problem(names, name => spec.Attributes.Any(field => field.Name == name), spec.Derived)
                 ?? (taken >= DeclaredIndex.MaxOfTable ? $"a table has at most {DeclaredIndex.MaxOfTable} such indexes" : null);
-
-            // The original indexes any computed field, so files that ask for it must go on loading without a complaint.
-            if (problem is not null && names.Length > 1) problems.Add($"type {type.Name.StringValue}: {string.Join(", ", names)} get no index: {problem}");
+            var subject = names is [var only] ? $"field {only} gets" : $"{string.Join(", ", names)} get";
+            if (problem is not null) problems.Add($"type {type.Name.StringValue}: {subject} no index: {problem}");
             return problem is null;
         }
     }

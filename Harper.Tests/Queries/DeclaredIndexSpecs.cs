@@ -50,6 +50,15 @@ public sealed class DeclaredIndexSpecs : IDisposable
         Assert.Contains(reason, answer.Body!["error"]!.ToString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("@computed")]
+    [InlineData("@computed(from: \"Date.now() - a\")")]
+    public void A_computed_field_that_gets_no_index_should_cause_a_warning(string directive)
+    {
+        var schema = new GraphQlSchemaReader().Read($"type t @table {{ id: ID @primaryKey a: Int age: Int {directive} @indexed }}");
+        Assert.Contains("field age gets no index", Assert.Single(schema.Problems), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_index_over_a_computed_attribute_should_follow_its_expression()
     {

@@ -93,6 +93,21 @@ public sealed class TypedIndexSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task An_index_beyond_the_limits_of_a_table_should_say_what_it_serves()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        var columns = Enumerable.Range(0, 33).Select(number => $"c{number}").ToArray();
+        await RunAsync(probe, $"BEGIN; CREATE TABLE many (n int, {string.Join(" int, ", columns)} int)");
+        await probe.AskAsync($"CREATE INDEX ON many ({string.Join(", ", columns[..9])})");
+        Assert.Contains("its first 8 columns", string.Concat(probe.Notices), StringComparison.Ordinal);
+        foreach (var column in columns[1..])
+        {
+            await probe.AskAsync($"CREATE INDEX ON many (n, {column})");
+            Assert.Equal(column == columns[^1], string.Concat(probe.Notices).Contains("its first column:", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
     public async Task A_snapshot_from_before_an_index_should_not_use_it()
     {
         using var probe = await FilledAsync("early");

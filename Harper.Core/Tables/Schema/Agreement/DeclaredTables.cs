@@ -10,12 +10,18 @@ internal static class DeclaredTables
     /// <summary>A declared table is agreed from its first row on, so any time before all versions serves.</summary>
     public const double AgreedFromStart = 1;
 
-    public static TableSpec SpecOf(TableDeclaration table)
+    /// <summary>The columns of each index of stored values that a table needs.</summary>
+    public static List<ImmutableArray<string>> IndexedColumns(TableDeclaration table)
     {
         // Without an index of the referring columns, the leader would read the whole table for each parent that is deleted.
         var referring = table.ForeignKeys.Select(key => key.Columns.Distinct().Take(DeclaredIndex.MaxAttributes).ToImmutableArray());
-        var indexes = table.Indexes.Select(LeadingColumns).Concat(referring).Where(columns => columns.Length > 0)
+        return table.Indexes.Select(LeadingColumns).Concat(referring).Where(columns => columns.Length > 0)
             .DistinctBy(columns => string.Join('\0', columns)).ToList();
+    }
+
+    public static TableSpec SpecOf(TableDeclaration table)
+    {
+        var indexes = IndexedColumns(table);
         var attributes = table.Columns.Select(column => new AttributeDefinition(
             0, column.Name, IsPrimaryKey: column.Name == table.Key, Nullable: !column.IsRequired,
             Indexed: column.Name != table.Key && indexes.Exists(columns => columns[0] == column.Name)).As(column.Type));
