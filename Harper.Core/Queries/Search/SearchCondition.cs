@@ -103,6 +103,9 @@ public abstract record SearchCondition
         /// <summary>The reader's test computes an expression, which takes longer than reading the record.</summary>
         public bool IsCostly { get; init; }
 
+        /// <summary>The columns whose conditions these ranges repeat.</summary>
+        public string[] Columns { get; init; } = [];
+
         public static IEnumerable<InIndex> Within(SearchCondition? condition) => condition switch
         {
             InIndex one => [one],

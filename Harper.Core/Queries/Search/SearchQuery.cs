@@ -66,6 +66,9 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// <summary>The terms of SQL whose order the reader expects from this search. Uncommitted rows are merged in by them.</summary>
     internal Sql.Syntax.OrderTerm[] OrderBy { get; init; } = [];
 
+    /// <summary>A join has already decided to look up one value in the index of a local table, so the search needs no estimates.</summary>
+    internal bool IsLookup { get; init; }
+
     /// <summary>The records are only counted.</summary>
     internal bool IsCounted { get; init; }
 

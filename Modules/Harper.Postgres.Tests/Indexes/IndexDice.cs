@@ -119,6 +119,27 @@ internal sealed class IndexDice(int seed)
         static bool HasExtremes(string subject) => subject is not ("flag" or "raw" or "doc" or "tags" or "nums" or "(s IS NULL)");
     }
 
+    /// <summary>The first groups, distinct rows or window results in the order of an index. Equal values may print differently, so it shows none.</summary>
+    public string GroupedPage()
+    {
+        var index = Pick(_indexes);
+        var parts = index.Parts.Take(_random.Next(5)).TakeWhile(part => part.Subject.Text is not ("doc" or "tags" or "nums")).ToList();
+        if (parts.Count == 0) parts.Add((new Subject("id", []), Direction()));
+        var keys = string.Join(", ", parts.Select(part => part.Subject.Text));
+        var terms = string.Join(", ", parts.Select(part => $"{part.Subject.Text} {part.Options}"));
+        var join = OneIn(3) ? $"{Pick(["", "LEFT"])} JOIN (VALUES (1), (1), (2)) v (other) ON other = id % 3" : "";
+        var (rows, limit) = ($"@t {join} WHERE {Where(index)}", $"LIMIT {Pick([1, 1, 3])} OFFSET {Pick([0, 0, 1])}");
+        var window = Pick([$"PARTITION BY {keys}", $"ORDER BY {terms}", $"PARTITION BY flag ORDER BY {terms}", "ORDER BY f", ""]);
+        return _random.Next(5) switch
+        {
+            0 => $"SELECT count(*), sum(id) FROM {rows} GROUP BY {keys} {Pick(["", "", "HAVING min(id) > 9"])} ORDER BY {terms} {limit}",
+            1 => $"SELECT DISTINCT ON ({keys}) id FROM {rows} ORDER BY {terms}, id DESC {limit}",
+            2 => $"SELECT rest FROM (SELECT DISTINCT {keys}, id % 50 AS rest FROM {rows} ORDER BY {terms}, rest {limit}) page",
+            3 => $"SELECT id, {Pick(["rank()", "sum(id)", "cume_dist()"])} OVER ({window}) FROM {rows} ORDER BY {terms}, id {limit}",
+            _ => $"SELECT EXISTS (SELECT FROM {rows}), (SELECT 1 FROM {rows} LIMIT 1 OFFSET 3)",
+        };
+    }
+
     private static string Reversed(string options) => options switch
     {
         "" => "DESC",

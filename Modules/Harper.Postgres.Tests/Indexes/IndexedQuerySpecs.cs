@@ -43,6 +43,8 @@ public sealed class IndexedQuerySpecs(Kennel kennel) : IClassFixture<Kennel>
 
         Assert.True(problems.Count == 0, string.Join('\n', problems));
         Assert.Contains("index users_name", await ours.RowsAsync("EXPLAIN SELECT id FROM members WHERE upper(name) = 'X'"), StringComparison.Ordinal);
+        var correlated = await ours.RowsAsync("EXPLAIN SELECT (SELECT id FROM jobs WHERE user_id = i.id ORDER BY run_at LIMIT 1) FROM invites i");
+        Assert.Contains("index user_id, for each row", correlated, StringComparison.Ordinal);
 
         async Task RunAsync(string sql)
         {

@@ -64,6 +64,16 @@ SELECT u.id FROM invites i JOIN users u ON u.balance BETWEEN i.id * 100 AND i.id
 SELECT j.id FROM invites i JOIN jobs j ON j.id = ANY (ARRAY[i.id, i.id + 1])
 SELECT j.id FROM invites i LEFT JOIN jobs j ON j.id = i.id OR j.user_id = i.id + 10
 SELECT id FROM jobs WHERE args @> '{"to": [{"id": 5}]}'
+SELECT DISTINCT run_at FROM jobs ORDER BY run_at DESC LIMIT 10
+SELECT DISTINCT upper(name) FROM users ORDER BY 1 LIMIT 10 OFFSET 3
+SELECT DISTINCT ON (user_id) user_id, id FROM jobs ORDER BY user_id, id DESC LIMIT 10
+SELECT user_id, count(*) FROM jobs GROUP BY user_id ORDER BY user_id LIMIT 10
+SELECT u.id, count(j.id) FROM users u LEFT JOIN jobs j ON j.user_id = u.id GROUP BY u.id ORDER BY u.id LIMIT 7 -- or cached columns
+SELECT DISTINCT u.id, u.balance FROM users u JOIN jobs j ON j.user_id = u.id ORDER BY u.balance LIMIT 5 -- or cached columns
+SELECT id, row_number() OVER (ORDER BY id), sum(score) OVER (ORDER BY id) FROM jobs ORDER BY id LIMIT 10 OFFSET 2
+SELECT id FROM jobs WHERE (NULL::text IS NULL OR queue = NULL) AND (6 IS NULL OR user_id = 6)
+SELECT 1 FROM jobs WHERE run_at > '2024-01-01 00:30+00' LIMIT 1
+SELECT id, args FROM jobs ORDER BY run_at LIMIT 3 OFFSET 20
 UPDATE jobs SET score = score WHERE id = (SELECT id FROM jobs WHERE locked_at IS NULL AND state = 'ready' ORDER BY priority, run_at LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id
 WITH next AS (SELECT id FROM jobs WHERE locked_at IS NULL AND state = 'ready' ORDER BY priority, run_at LIMIT 1 FOR UPDATE SKIP LOCKED) UPDATE jobs SET score = score FROM next WHERE jobs.id = next.id RETURNING jobs.id -- or cached columns
 UPDATE users SET admin = admin WHERE upper(name) = 'NAME 5' RETURNING id

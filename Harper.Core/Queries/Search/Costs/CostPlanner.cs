@@ -54,6 +54,7 @@ internal static class CostPlanner
 
     /// <summary>No plan can be much cheaper than that of the rules, so the search needs no estimate.</summary>
     private static bool IsBest(SearchPlan rule, SearchQuery query) => rule.Path is AccessPath.ByKey
+        || (query is { IsLookup: true, Condition: SearchCondition.Comparison } && rule.Path is AccessPath.IndexScan)
         || (query is { Offset: < 32, IsCounted: false, Limit: { } limit, Condition: null or SearchCondition.Comparison }
             && !Threshold.ShortPage.IsExceeded(limit, 32)
             && rule is { SortInMemory.IsEmpty: true, TurnsTies: false }

@@ -20,10 +20,20 @@ internal static class DeclaredIndexes
     public sealed record Matched(DeclaredIndex Index, KeySource Source, int Equal, byte[]? Prefix, bool IsBounded, ImmutableArray<SearchCondition> Proven);
 
     /// <param name="sizes">Null: other nodes have entries too. No stretch is left out for being empty here, and the odd records are left to the caller.</param>
-    public static List<Matched> Match(TableStore store, ImmutableArray<SearchCondition> parts, StretchSizes? sizes, Func<string, bool>? mayRead = null) =>
+    public static List<Matched> Match(
+        TableStore store, ImmutableArray<SearchCondition> parts, StretchSizes? sizes,
+        Func<string, bool>? mayRead = null, Func<DeclaredIndex, bool>? isWanted = null) =>
         store.Table.Indexes.IsEmpty ? [] : [.. store.Table.Indexes
-            .Where(index => !index.IsOfWords && !index.IsInternal && (mayRead is null || index.Attributes.All(mayRead)))
+            .Where(index => !index.IsOfWords && !index.IsInternal && isWanted?.Invoke(index) != false && (mayRead is null || index.Attributes.All(mayRead)))
             .Select(index => Match(store.Table, index, parts, sizes))];
+
+    /// <summary>Whether a condition compares the first attribute of an index. Unlike a match, this costs no seek.</summary>
+    public static bool IsNarrowed(TableDefinition table, DeclaredIndex index, ImmutableArray<SearchCondition> parts)
+    {
+        foreach (var part in parts)
+            if (TestOf(table, index.Attributes[0], part is SearchCondition.Or { Parts: [var first, ..] } ? first : part) is not null) return true;
+        return false;
+    }
 
     /// <summary>The stretches that give the order of the terms, if walked in the direction of the first; null: the index has another order.</summary>
     public static ImmutableArray<Stretch>? InOrder(Matched matched, TableDefinition table, ImmutableArray<SortTerm> terms, bool missingLast)

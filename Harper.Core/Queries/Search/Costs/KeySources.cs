@@ -23,18 +23,25 @@ internal sealed class KeySources
     {
         (_store, _sizes, _mayRead) = (store, sizes, mayRead);
         Parts = [.. PartsOf(condition)];
-        All = Of(Parts, Declared = Match(Parts));
+        var small = SmallRanges();
+        Declared = small is null ? Match(Parts) : [];
+        All = small is null ? Of(Parts, Declared) : [small];
     }
 
     /// <summary>The conditions that must all hold.</summary>
     public ImmutableArray<SearchCondition> Parts { get; }
 
+    /// <summary>The indexes that the conditions narrow.</summary>
     public List<DeclaredIndexes.Matched> Declared { get; }
 
     public List<KeySource> All { get; }
 
     /// <summary>An attribute whose survey would let its index serve a prefix.</summary>
     public AttributeDefinition? Unsurveyed { get; private set; }
+
+    /// <summary>The indexes that may give an order which begins with this attribute.</summary>
+    public IEnumerable<DeclaredIndexes.Matched> ForOrderBy(string attribute) => Declared.Concat(DeclaredIndexes.Match(
+        _store, Parts, _sizes, _mayRead, index => index.Attributes[0] == attribute && !Declared.Exists(known => known.Index.Id == index.Id)));
 
     /// <summary>Takes the conditions for independent of each other.</summary>
     public double Matches()
@@ -107,11 +114,19 @@ internal sealed class KeySources
         _ => 0.1,
     };
 
+    /// <summary>Ranges from SQL repeat the other conditions, so if they have few entries, no other source is worth a seek.</summary>
+    private KeySource? SmallRanges()
+    {
+        for (var at = 0; at < Math.Min(Parts.Length, MaxWeighed); at++)
+            if (Parts[at] is SearchCondition.InIndex && Of(Parts[at]) is { } source && _sizes.Of(source) <= StretchSizes.FirstProbe) return source;
+        return null;
+    }
+
     private int PlaceOf(SearchCondition part) => Parts.IndexOf(part, 0, ReferenceEqualityComparer.Instance);
 
     private List<DeclaredIndexes.Matched> Match(ImmutableArray<SearchCondition> parts)
     {
-        var matched = DeclaredIndexes.Match(_store, parts, _sizes, _mayRead);
+        var matched = DeclaredIndexes.Match(_store, parts, _sizes, _mayRead, index => DeclaredIndexes.IsNarrowed(_store.Table, index, parts));
         foreach (var part in parts)
         {
             if (part is SearchCondition.Words words && matched.Count < DeclaredIndex.MaxOfTable + MaxWeighed

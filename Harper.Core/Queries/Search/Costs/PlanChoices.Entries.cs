@@ -113,7 +113,7 @@ internal sealed partial class PlanChoices
         if (all.IsEmpty) return;
         ImmutableArray<SortTerm> terms = [.. all.TakeWhile(term => !term.IsKey)];
         var descending = terms[0].Descending;
-        foreach (var matched in _sources.Declared)
+        foreach (var matched in terms[0].Path is [var first] ? _sources.ForOrderBy(first) : [])
         {
             if (DeclaredIndexes.InOrder(matched, _store.Table, terms, _query.MissingLast) is not { } parts) continue;
             var size = matched.Source.Conditions.IsEmpty ? _rows : _sizes.Of(matched.Source);

@@ -146,6 +146,7 @@ internal sealed partial class PlanChoices
         {
             var share = Math.Min(1, _sizes.Of(source) / _rows);
             if (taken.Exists(one => one.Conditions.Any(part => KeySources.Has(source.Conditions, part)))) continue;
+            if (taken.Exists(one => Repeats(one, source) || Repeats(source, one))) continue;
             if (Gathering(source) >= left * (1 - share) * Costs.FetchInOrder(left, _rows)) continue;
             taken.Add(source);
             (start, left) = (start + Gathering(source), left * share);
@@ -153,6 +154,10 @@ internal sealed partial class PlanChoices
 
         if (taken.Count > 1) AddByKey(new AccessPath.Gathered(_store, [.. taken]), start, left, Costs.FetchInOrder(left, _rows));
     }
+
+    /// <summary>Two sources for the same column are not independent, so their intersection would save less than it seems to.</summary>
+    private static bool Repeats(KeySource one, KeySource other) => one.Conditions is [SearchCondition.InIndex ranges]
+        && other.Conditions.Any(part => ranges.Columns.Intersect(part is SearchCondition.InIndex more ? more.Columns : part.Attributes).Any());
 
     private double Gathering(KeySource source) => (source.Stretches.Length * Costs.Seek) + (_sizes.Of(source) * (Costs.Entry + Costs.Gather));
 

@@ -9,11 +9,21 @@ internal static class SearchEstimates
     /// <summary>Long enough for a range that lies within a few blocks of a file, whose bytes the store cannot tell.</summary>
     private const int Probe = 128;
 
-    public static double Of(IReadView view, TableDefinition table, SearchCondition? condition)
+    /// <summary>For a range over several attributes, which is mostly short, and of which a sample of the table says little.</summary>
+    private const int CompositeProbe = 512;
+
+    public static double Of(IReadView view, TableDefinition table, SearchCondition? condition) => WithBound(view, table, condition).Records;
+
+    /// <returns>The estimate, and a count of index entries that the records cannot exceed. Without such a count the bound is infinite.</returns>
+    public static (double Records, double Bound) WithBound(IReadView view, TableDefinition table, SearchCondition? condition)
     {
-        if (condition is null) return view.Count(table, exact: false);
-        if (view.LayersOf(view.Catalog.Find(table.Name) ?? table) is not [.., var store]) return view.Count(table, exact: false) * 0.1;
+        const double unknown = double.PositiveInfinity;
+        if (condition is null) return (view.Count(table, exact: false), unknown);
+        if (view.LayersOf(view.Catalog.Find(table.Name) ?? table) is not [.., var store]) return (view.Count(table, exact: false) * 0.1, unknown);
         using var sizes = new StretchSizes(store) { Probe = Probe };
-        return ReadRules.Of(store.Table).Estimate(view, store, new KeySources(store, condition, sizes).Matches());
+        var sources = new KeySources(store, condition, sizes);
+        if (sources.All.MaxBy(source => source.Conditions.Length) is { Conditions.Length: > 1, Stretches: [var range] }) sizes.Of(range, CompositeProbe);
+        var records = ReadRules.Of(store.Table).Estimate(view, store, sources.Matches());
+        return (records, sources.All.Where(sizes.HasCounted).Select(sizes.Of).Append(unknown).Min());
     }
 }

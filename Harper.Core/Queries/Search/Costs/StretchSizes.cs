@@ -32,6 +32,9 @@ internal sealed class StretchSizes(TableStore store) : IDisposable
 
     public double Of(Stretch stretch) => Of(stretch, Probe);
 
+    /// <summary>Whether the size of a source is known exactly by now.</summary>
+    public bool HasCounted(KeySource source) => source.Stretches.All(stretch => _sizes.GetValueOrDefault(stretch).Probed == int.MaxValue);
+
     /// <summary>Counts ever more entries of each until one of them ends, so that a small stretch is found at about its own cost.</summary>
     public Stretch Smallest(List<Stretch> stretches)
     {
@@ -40,11 +43,19 @@ internal sealed class StretchSizes(TableStore store) : IDisposable
         return stretches.MinBy(stretch => _sizes[stretch].Size)!;
     }
 
-    public bool IsEmpty(Stretch stretch) => !new EntryWalk(_cursors.Of(stretch), stretch).MoveNext();
+    public bool IsEmpty(Stretch stretch) =>
+        _sizes.TryGetValue(stretch, out var known) && known.Probed == int.MaxValue ? known.Size == 0 : SeekFindsNothing(stretch);
 
     public void Dispose() => _cursors.Dispose();
 
-    private double Of(Stretch stretch, int probe)
+    private bool SeekFindsNothing(Stretch stretch)
+    {
+        var isEmpty = !new EntryWalk(_cursors.Of(stretch), stretch).MoveNext();
+        if (isEmpty) _sizes[stretch] = (0, int.MaxValue);
+        return isEmpty;
+    }
+
+    public double Of(Stretch stretch, int probe)
     {
         var isKnown = _sizes.TryGetValue(stretch, out var known);
         if (isKnown && known.Probed >= probe) return known.Size;

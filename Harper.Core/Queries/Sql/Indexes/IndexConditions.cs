@@ -70,7 +70,8 @@ internal sealed class IndexConditions(BoundTable table, TableIndex[] indexes, Fo
             else if (IndexMatch.Of(index, all, _matcher) is { IsSelective: true } match && (index.IsTyped || match.Used.Any(IsNewToSearch)))
             {
                 var isCostly = !isUnderstood && index.Columns.Take(match.BoundColumns).Any(column => column.Value is Call);
-                found.Add(new SearchCondition.InIndex(match.Spans) { IsCostly = isCostly });
+                string[] columns = [.. index.Bound.Source.Declaration.Parts.Take(match.BoundColumns).Select(part => part.Column).OfType<string>()];
+                found.Add(new SearchCondition.InIndex(match.Spans) { IsCostly = isCostly, Columns = columns });
             }
         }
 

@@ -22,6 +22,9 @@ internal sealed class IndexOrdering
     /// <summary>A smaller table is sorted, which costs next to nothing and keeps equal rows in the order of their keys.</summary>
     public const int LeastRows = 100;
 
+    /// <summary>Reading so many rows costs less than looking for a better plan.</summary>
+    private const int FewRows = 32;
+
     private readonly TablePlan _table;
     private readonly TableIndex[] _indexes;
     private readonly TableStore[] _layers;
@@ -58,22 +61,33 @@ internal sealed class IndexOrdering
             .OrderByDescending(read => read.SortedTerms).ThenByDescending(read => read.Match.BoundColumns).ToList();
         if (reads.Count == 0) return null;
 
-        var ideal = wanted is null ? null : reads.Find(read => read.SortedTerms == order.Count && !read.Match.HasFilter);
-        if (ideal is not null && order.Count > 0 && IsComplete(ideal.Match)) return ideal;
+        var ideal = reads.Find(read => read.SortedTerms == order.Count && !read.Match.HasFilter);
+        if (ideal is not null && wanted is not null && order.Count > 0 && IsComplete(ideal.Match)) return ideal;
         if (HidesRows) return null;
 
-        using var sizes = new StretchSizes(_store) { Probe = 32 };
+        using var sizes = new StretchSizes(_store) { Probe = FewRows };
+        if (ideal is not null && order.Count > 0 && EntriesOf(ideal) <= FewRows && IsComplete(ideal.Match)) return ideal;
         var sources = new KeySources(_store, _table.Query.Condition, sizes).All;
-        var fewest = Math.Max(1, sources.Select(sizes.Of).Append(_store.Rows).Min());
+        var fewest = Fewest();
+        if (ideal is null && wanted is not null && sizes.HasGuessed)
+        {
+            // An ordered scan cannot change to another plan, and reads far if its filter keeps fewer rows than the store guesses.
+            sizes.Probe = (int)Math.Clamp(reads.Min(CostOf) / (2 * Costs.Entry), 4 * FewRows, StretchSizes.LongestProbe);
+            fewest = Fewest();
+        }
+
         if (order.Count == 0 && fewest < LeastRows) return null;
         var sorting = Math.Min(fewest * (Costs.Fetch + Costs.Sort), _store.Rows * (Costs.Row + Costs.Sort));
         return reads.Where(read => CostOf(read) < sorting).OrderBy(CostOf).FirstOrDefault(read => IsComplete(read.Match));
 
+        double Fewest() => Math.Max(1, sources.Select(sizes.Of).Append(_store.Rows).Min());
+
+        double EntriesOf(OrderedRead read) => read.Match.IsSelective ? sizes.Of(new KeySource([], read.Scan.Spans.Ranges, [])) : _store.Rows;
+
         double CostOf(OrderedRead read)
         {
-            var entries = read.Match.IsSelective ? sizes.Of(new KeySource([], read.Scan.Spans.Ranges, [])) : _store.Rows;
             var needed = (wanted ?? fewest) + (read.SortedTerms < order.Count ? Math.Sqrt(fewest) : 0);
-            return entries * Math.Min(1, needed / fewest) * (Costs.Fetch + (read.Scan.MovedNulls > 1 && wanted is null ? Costs.Seek : 0));
+            return EntriesOf(read) * Math.Min(1, needed / fewest) * (Costs.Fetch + (read.Scan.MovedNulls > 1 && wanted is null ? Costs.Seek : 0));
         }
     }
 
@@ -83,6 +97,13 @@ internal sealed class IndexOrdering
         var exact = Matches(index => index.IsTyped || !TableReads.IsExact(_table))
             .FirstOrDefault(match => match is { IsSelective: true, IsExact: true } && !HidesRows && IsComplete(match));
         return exact is null ? null : new OrderedIndexScan(exact.Spans);
+    }
+
+    /// <summary>A scan whose first entry is likely to pass all conditions; null if there is none.</summary>
+    public OrderedIndexScan? ForExistence()
+    {
+        var best = Matches(_ => true).FirstOrDefault(match => match is { IsSelective: true, HasFilter: false } && !HidesRows && IsComplete(match));
+        return best is null ? null : new OrderedIndexScan(best.Spans);
     }
 
     private IEnumerable<IndexMatch> Matches(Func<TableIndex, bool> isWanted) =>

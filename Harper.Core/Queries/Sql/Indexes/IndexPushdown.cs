@@ -1,5 +1,3 @@
-using Harper.Core.Schema;
-using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
@@ -33,7 +31,7 @@ internal sealed class IndexPushdown(BoundSelect view, Func<Field, Expression?> v
         foreach (var term in top.Order)
         {
             if (Inner(term.Value) is not { } value) return null;
-            order.Add(term with { Value = AsStored(value) });
+            order.Add(term with { Value = view.AsStored(value) });
         }
 
         return top with { Order = order };
@@ -45,12 +43,4 @@ internal sealed class IndexPushdown(BoundSelect view, Func<Field, Expression?> v
         var inner = outer.Replace(part => part is Field field ? valueOf(field) : null);
         return Formulas.IsOfOneRow(inner) && !Formulas.HasLatePart(inner) ? inner : null;
     }
-
-    /// <summary>The index of a single column serves only an order by its stored values.</summary>
-    private Expression AsStored(Expression value) =>
-        value is Call { Intrinsic: Intrinsic.ReadColumn, Arguments: [Field field] }
-        && view.Binder.Tables[field.Table].Definition is { KeepsItsTypes: true } table
-        && table.Find(field.Name)?.Column is { HasKeyOrder: true, Family: not TypeFamily.Char }
-            ? field
-            : value;
 }

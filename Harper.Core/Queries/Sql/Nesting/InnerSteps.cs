@@ -29,6 +29,7 @@ internal static class InnerSteps
             Keys = keys,
             Having = having,
             First = null,
+            GroupLimit = Indexes.GroupLimit.Of(select),
             Ranked = select.First is Call isFirst ? RankedRows.Of(select, isFirst.Arguments[0], isFirst) : select.Ranked,
             Items = [.. select.Items.Select((item, column) => item with { Value = Output(item.Value, column) })],
             Order = select.Order.ConvertAll(term => term with { Value = shown.Lift(Plain(term.Value)) }),

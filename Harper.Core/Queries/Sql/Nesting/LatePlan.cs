@@ -53,7 +53,7 @@ internal sealed class LatePlan
 
     public static SelectPlan Of(BoundSelect select) =>
         select is { Binder.SubSelects.Count: 0, HasWindows: false, UsesOuter: false } && !VolatileValues.NeedSteps(select)
-            ? Plain(select) : new LatePlan(select, isChange: false).First();
+            ? Plain(select with { GroupLimit = Indexes.GroupLimit.Of(select) }) : new LatePlan(select, isChange: false).First();
 
     /// <summary>Plans the reading of an UPDATE or a DELETE.</summary>
     public static SelectPlan OfChange(BoundSelect select) => new LatePlan(select, isChange: true).First();
@@ -66,7 +66,15 @@ internal sealed class LatePlan
     }
 
     private SelectPlan First() => _matching is null && !GainsFromValues && (_written.UsesOuter ? _early is [] : SubSelects.Count == 0) ? _first
-        : _first with { Final = FinalAsync, Expected = () => _last ?? Joined(_first, Unread(), select => select) };
+        : _first with { Final = FinalAsync, Expected = () => _last ?? WithLookup(Joined(_first, Unread(), select => select)) };
+
+    /// <summary>A correlated subquery is planned once the outer values are known. Until then, EXPLAIN names the index that can serve them.</summary>
+    private SelectPlan WithLookup(SelectPlan plan)
+    {
+        if (!_written.UsesOuter || plan.Tables is not [var only]) return plan;
+        var lookup = Indexes.IndexLookup.Find(only.Table, only.Number, Conditions.Split(only.Filter?.Source), _state.Run, hasKeys: false);
+        return plan with { Tables = [only with { IndexLookup = lookup }] };
+    }
 
     private async ValueTask<SelectPlan> FinalAsync()
     {

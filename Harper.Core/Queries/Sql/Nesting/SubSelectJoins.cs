@@ -28,7 +28,8 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
     private double OuterRows => _rows ??= plain.Tables[^1].Estimate ?? _run.Sizes.Of(plain.Tables[0], samples: true).Rows;
 
     /// <summary>After how many rows the reading may end; null: all are needed.</summary>
-    private double? Wanted => select.IsGrouped || select.HasWindows || (plain.Sort.Length > 0 && !plain.IsSortedByFirst) ? null
+    private double? Wanted => plain.GroupLimit is not null ? plain.Tables[0].Query.Expected
+        : select.IsGrouped || select.HasWindows || (plain.Sort.Length > 0 && !plain.IsSortedByFirst) ? null
         : select.IsProbed ? 1 : select.Offset + select.Limit;
 
     /// <summary>The sub-selects after IN that name no outer column, but have far more rows than will ask. Only the wanted values are read.</summary>

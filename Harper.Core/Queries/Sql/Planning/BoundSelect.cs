@@ -1,3 +1,5 @@
+using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Sql.Windows;
 
@@ -88,4 +90,15 @@ internal sealed record BoundSelect(ColumnBinder Binder, List<SelectItem> Items, 
 
     /// <inheritdoc cref="SelectPlan.AfterPage"/>
     public RowStep? AfterPage { get; init; }
+
+    /// <summary>Null: a step before the limit needs all rows, or there is no such step.</summary>
+    public Indexes.GroupLimit? GroupLimit { get; init; }
+
+    /// <summary>The index of a single column serves only an order by its stored values.</summary>
+    public Expression AsStored(Expression value) =>
+        value is Call { Intrinsic: Intrinsic.ReadColumn, Arguments: [Field field] }
+        && Binder.Tables[field.Table].Definition is { KeepsItsTypes: true } table
+        && table.Find(field.Name)?.Column is { HasKeyOrder: true, Family: not TypeFamily.Char }
+            ? field
+            : value;
 }

@@ -166,6 +166,9 @@ internal sealed class ColumnBinder
     /// <summary>The column of a table, an alias, or the column of a SELECT further out; null: there is none.</summary>
     public Expression? Find(Column column, List<SelectItem>? aliases, int visible)
     {
+        // A typed statement names each column by the unique alias of its table.
+        for (var table = 0; _run.IsTyped && table < visible && column.Table is [var owner]; table++)
+            if (Tables[table].Source.Alias == owner && Has(table, column.Name!)) return FieldOf(column.At, table, column.Name!);
         var tables = TablesOf(column, visible);
         // A table that has an alias still answers to its name, but only if no table further out does.
         var isNamedHere = column.Table is [] || tables.Exists(table => Tables[table].Source.Alias is not { } alias || column.Table is [var name] && alias == name);

@@ -23,6 +23,7 @@ internal sealed class JoinConditions
 
     public JoinConditions(BoundTable[] tables, Expression? where, Formulas formulas)
     {
+        if (where is Call { Name: "AND" or "OR" } && formulas.Run.IsTyped) where = ConstantBranches.Remove(where, formulas);
         var wanted = where is null ? [] : Split(where).ToList();
         Own = Array.ConvertAll(tables, _ => new List<Expression>());
         Kinds = Array.ConvertAll(tables, table => table.Source.Join);

@@ -19,6 +19,12 @@ internal sealed class JoinedSelect
     public JoinedSelect(BoundSelect select, JoinPlanner joins)
     {
         (_select, Order) = (select, [.. select.Order]);
+        if (InGroupOrder(joins) is var (ordered, groupLimit))
+        {
+            (Tables, GroupLimit) = (ordered, groupLimit);
+            return;
+        }
+
         var isPlain = select is { IsGrouped: false, Distinct: false, HasWindows: false };
         var (leader, inOrder) = isPlain && select.WantedRows is not null && !joins.Conditions.IsFixed ? Leader(joins.Alone) : default;
         var mayEndEarly = select is { IsGrouped: false, HasWindows: false } && (select.IsProbed || select is { Limit: not null, Order: [] });
@@ -53,6 +59,9 @@ internal sealed class JoinedSelect
     /// <inheritdoc cref="SelectPlan.PresortedTerms"/>
     public int PresortedTerms { get; }
 
+    /// <inheritdoc cref="SelectPlan.GroupLimit"/>
+    public GroupLimit? GroupLimit { get; }
+
     /// <inheritdoc cref="ReplicaJoin.LeaderOf"/>
     public int? HoldersLeader { get; }
 
@@ -61,6 +70,21 @@ internal sealed class JoinedSelect
 
     private static int? OnlyTableOf(Expression value) =>
         JoinConditions.TablesOf(value) is var tables && ulong.IsPow2(tables) ? (int)ulong.Log2(tables) : null;
+
+    /// <summary>Null unless it is cheapest to begin with the table whose first rows give the groups of the page.</summary>
+    private (TablePlan[] Tables, GroupLimit Limit)? InGroupOrder(JoinPlanner joins)
+    {
+        if (_select.GroupLimit is not { } wanted || joins.Conditions.IsFixed) return null;
+
+        // An aggregate may rely on the order of a subquery.
+        if (_select.DependsOnOrder && Array.Exists(joins.Alone, table => table.Table.Rows is not null)) return null;
+        if (wanted.ScanOf(joins.Alone[wanted.Table]) is not var (query, limit)) return null;
+        var tables = joins.Join(new JoinWish(NeedsOrder: false, limit.Table, query.Expected ?? limit.Groups, MayEndEarly: false));
+        if (tables[0].Number != limit.Table) return null;
+        tables[0] = tables[0] with { Query = query };
+        for (var place = 1; place < tables.Length; place++) tables[place] = Joined(tables[place], byKeys: !_select.TakesAnyOrder, isLed: true);
+        return (tables, limit);
+    }
 
     /// <summary>The table whose search can give the rows in the order of the first term, so that a page needs only the first of them.</summary>
     private (int Table, SearchQuery? InOrder) Leader(TablePlan[] tables)

@@ -40,6 +40,7 @@ internal static class PlanSteps
         }
         if (plan.Filter is not null) yield return Step("filter", "each joined row", rows / 3);
         if (plan.KeySlots.Length > 0) yield return Step("sort", "by key", rows, "keys");
+        if (plan.GroupLimit is { Groups: var groups }) yield return Step("group limit", $"the rows of the first {groups} values", rows);
         var merged = isOnReplicas ? ", on the replicas, merged here" : "";
         if (plan.Groups is { Key.Length: var keys })
             yield return keys == 0 ? Step("group", $"all rows into one{merged}", 1) : Step("group", $"by hash{merged}", rows / 10);
@@ -68,7 +69,7 @@ internal static class PlanSteps
         var (source, definition) = table.Table;
         var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(table.Run.Host.Scope, source.Database, definition, table.Query);
         search += Sharing.PlacedSteps.OfReading(plan, table, note);
-        if (place == 0) return search;
+        if (place == 0 && table.IndexLookup is null) return search;
         var once = $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
         if (table.TakesFirst) once += " up to the first partner";
         if (table.Method == JoinMethod.RightFirst) return $"{once}, read first";

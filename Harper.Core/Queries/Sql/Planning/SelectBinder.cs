@@ -66,7 +66,7 @@ internal sealed class SelectBinder
         var order = _select.OrderBy.ConvertAll(term => NearOrder.WithNullsLast(term with { Value = Forms.Comparable(Term(term.Value)) }));
         var first = _select.DistinctOn is [_, ..] on ? WindowCall.IsFirst(on.ConvertAll(term => Forms.Comparable(Term(term))), order) : null;
         var shown = items.Select(item => item.Value).Concat(order.Select(term => term.Value)).Append(having).Append(first).OfType<Expression>().ToList();
-        var calls = shown.SelectMany(value => value.Parts()).OfType<Call>().ToList();
+        var calls = shown.OfType<Call>().SelectMany(value => value.Parts()).OfType<Call>().ToList();
         _windows = calls.Count(call => call.Detail is WindowCall);
         var (isGrouped, hasWindows) = (keys.Count > 0 || having is not null || calls.Exists(Aggregates.Is), _windows > 0);
         if (isGrouped) shown.ForEach(value => CheckGrouped(value, keys));
@@ -108,6 +108,8 @@ internal sealed class SelectBinder
     /// <summary>As in the original, an asterisk leaves out the columns that the statement selects by name.</summary>
     private List<SelectItem> Items()
     {
+        if (_run.IsTyped && !_select.Items.Exists(item => item.Value is Column { Name: null }))
+            return _select.Items.ConvertAll(item => item with { Value = _binder.Bind(item.Value) });
         var bound = _select.Items.ConvertAll(item => (IsAll: item.Value is Column { Name: null }, Items: _binder.Expand(item).ToList()));
         var named = bound.Where(item => !item.IsAll).SelectMany(item => item.Items).Select(PlaceOf).ToHashSet();
         return [.. bound.SelectMany(item => item.Items.Where(one => !item.IsAll || !named.Contains(PlaceOf(one))))];
@@ -131,6 +133,7 @@ internal sealed class SelectBinder
     private static string[] NamesOf(List<SelectItem> items)
     {
         var taken = items.Select(item => item.Name).ToHashSet();
+        if (taken.Count == items.Count) return [.. items.Select(item => item.Name)];
         Dictionary<string, int> repeats = [];
         return [.. items.Select(item => repeats.TryAdd(item.Name, 0) ? item.Name : Numbered(item.Name))];
 

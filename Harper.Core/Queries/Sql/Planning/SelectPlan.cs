@@ -33,6 +33,9 @@ internal sealed record SelectPlan(
     /// <summary>An index gives the rows of the first table in the order of so many terms of <see cref="Sort"/>.</summary>
     public int PresortedTerms { get; init; }
 
+    /// <summary>Follows <see cref="AfterJoins"/>. The first table is read in its order, which all joins keep.</summary>
+    public Indexes.GroupLimit? GroupLimit { get; init; }
+
     /// <summary>The sort comes before <see cref="AfterJoins"/>, whose conditions take locks that a LIMIT must spare.</summary>
     public bool SortsEarly { get; init; }
 

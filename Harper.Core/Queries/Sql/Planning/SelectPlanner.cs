@@ -16,6 +16,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     private readonly List<AggregatePlan> _aggregates = [];
     private readonly List<Call> _aggregateCalls = [];
     private int _presortedTerms;
+    private GroupLimit? _groupLimit;
 
     public SelectPlan Plan()
     {
@@ -47,10 +48,13 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         };
         if (tables.Length + select.Joins.Length > 1 || select.SkipsAttributes || select.IgnoresOrder || _binder.Tables is [{ Rows: not null }])
             tables = Trimmed([.. tables, .. select.Joins], shown.Concat(select.Keys).Append(joins?.Filter?.Source), keySlots);
+        _groupLimit ??= joined?.GroupLimit;
+        for (var place = 1; _groupLimit is not null && place < tables.Length; place++) tables[place] = tables[place] with { KeepsOrder = true };
         return new SelectPlan(
             tables, joins?.Filter, groups, select.Names, values, select.Distinct, [.. order.Select(term => term.Direction)], offset, select.Limit, _binder.Width)
         {
             KeySlots = keySlots,
+            GroupLimit = _groupLimit,
             DistinctTypes = select.Distinct ? [.. select.Items.Select(item => item.SqlType)] : [],
             IsSortedByFirst = joined?.IsSortedByFirst ?? false,
             PresortedTerms = joined?.PresortedTerms ?? _presortedTerms,
@@ -92,9 +96,25 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     /// <returns>The offset that is left to a later step.</returns>
     private long ReadLocal(ref TablePlan table, List<OrderTerm> order, bool isFiltered)
     {
+        if (select.GroupLimit?.ScanOf(table) is var (inOrder, groupLimit))
+        {
+            (table, _groupLimit) = (table with { Query = inOrder }, groupLimit);
+            return select.Offset;
+        }
+
         var isPlain = select is { IsGrouped: false, Distinct: false, HasWindows: false };
         var wanted = select.WantedRows;
         var needed = select.IsProbed ? select.Offset + 1 : wanted;
+        var isExistenceTest = isPlain && order.Count == 0 && needed is not null && run is { IsTyped: true, TakesLocks: false }
+            && (select.IsProbed || select.Items.TrueForAll(item => item.Value is Literal));
+        if (isExistenceTest)
+        {
+            var indexes = IndexOrdering.For(table);
+            var scan = indexes?.ForExistence() ?? indexes?.Choose([], needed)?.Scan;
+            table = table with { Query = table.Query with { AnyOrder = true, Expected = needed, Scan = scan } };
+            return select.Offset;
+        }
+
         var read = isPlain && (order.Count > 0 || needed is not null) ? IndexOrdering.For(table)?.Choose(order, needed) : null;
         var sorted = read?.SortedTerms == order.Count ? read.QueryOf(table, wanted) : isPlain ? TableReads.InSearchOrder(table, order, wanted, run) : null;
         table = table with { Query = sorted ?? (isPlain ? Presorted(table, order, wanted, read) : null) ?? TableReads.ByKey(table) };
@@ -112,10 +132,8 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     private SearchQuery? Presorted(TablePlan table, List<OrderTerm> order, long? wanted, OrderedRead? read)
     {
         if (wanted is null || !run.IsTyped || table.Table.Definition.Declaration is null) return null;
-        if ((read?.QueryOf(table, wanted) ?? (order.Count > 1 ? TableReads.InSearchOrder(table, order[..1], wanted, run) : null)) is not { } query) return null;
-        var (source, definition) = table.Table;
-        if (read is null && query.Condition is not null && !CostPlanner.Plan(run.Host.Scope.View(source.Database), definition, query).SortInMemory.IsEmpty)
-            return null;
+        var query = read?.QueryOf(table, wanted) ?? (order.Count > 1 ? TableReads.WithoutSorting(table, order[0], wanted.Value) : null);
+        if (query is null) return null;
         _presortedTerms = read?.SortedTerms ?? 1;
         return query;
     }

@@ -26,7 +26,9 @@ internal static class SievedReads
 
         // A search must find exactly the records with its value, or two searches might find the same.
         var conditions = values.ConvertAll(value => new SearchConditions(table.Table.Definition, new Formulas(table.Run)).All([Compared(field, "=", value)]));
-        return conditions.TrueForAll(condition => condition is { IsExact: true }) ? conditions.ConvertAll(condition => new SearchQuery(condition)) : null;
+        return conditions.TrueForAll(condition => condition is { IsExact: true })
+            ? conditions.ConvertAll(condition => new SearchQuery(condition) { IsLookup = true })
+            : null;
     }
 
     /// <summary>The reading of a table on other nodes, with the keys as conditions that nodes of every release can test: a list, or else a range.</summary>

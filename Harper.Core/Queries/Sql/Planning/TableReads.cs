@@ -33,6 +33,15 @@ internal static class TableReads
     public static SearchQuery? InSearchOrder(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run) =>
         Sorted(table, order, wanted, run) is { } query ? query with { OrderBy = UpToKey(table, order) } : null;
 
+    /// <summary>The same, unless the search would sort all its rows before it gives the first.</summary>
+    public static SearchQuery? WithoutSorting(TablePlan table, OrderTerm term, long wanted)
+    {
+        var query = InSearchOrder(table, [term], wanted, table.Run);
+        if (query?.Condition is null) return query;
+        var (source, definition) = table.Table;
+        return CostPlanner.Plan(table.Run.Host.Scope.View(source.Database), definition, query).SortInMemory.IsEmpty ? query : null;
+    }
+
     private static SearchQuery? Sorted(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run)
     {
         var definition = table.Table.Definition;

@@ -25,7 +25,7 @@ internal sealed class TableSizes(SqlRun run)
 
     /// <summary>A scan keeps its cost during the statement, so that the same SELECT gets the same plan twice.</summary>
     private readonly Dictionary<string, double> _scans = new(StringComparer.Ordinal);
-    private readonly Dictionary<BoundTable, (Expression? Filter, double Records)> _found = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<BoundTable, (Expression? Filter, (double Records, double Bound) Size)> _found = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<Expression, NumberLane?> _tried = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>From this <see cref="Weight"/> on, samples and filters of keys save more than they cost.</summary>
@@ -59,7 +59,8 @@ internal sealed class TableSizes(SqlRun run)
             ? 0 : conditions - ((condition as SearchCondition.And)?.Parts.Length ?? 1);
         var share = Math.Pow(UnknownShare, Math.Clamp(unknown, 0, 4));
         if (table.Rows is { } source) return new TableSize(records, records * share, (records * JoinCosts.Scan) + (samples ? source.Records / 2 : 0));
-        var found = condition is null ? records : Math.Clamp(Found(plan, condition), 1, records);
+        var (estimate, bound) = condition is null ? (records, records) : Found(plan, condition);
+        var found = Math.Clamp(estimate, 1, records);
         var path = condition is null ? null : SearchPlanner.Plan(table.Definition, new SearchQuery(condition)).Path;
         var hasRanges = SearchCondition.InIndex.Within(condition).Any();
         var isWhole = !hasRanges && path is null or AccessPath.KeyScan { Range: { From: null, To: null } };
@@ -68,6 +69,7 @@ internal sealed class TableSizes(SqlRun run)
         var rows = found * share;
         if (!samples) return new TableSize(records, Math.Max(1, rows), JoinCosts.Search(table) + cost);
         if (conditions > 0 && (isWhole || found > FewRecords) && StoreOf(table) is { } store) rows = Sampled(plan, store, isWhole ? records : rows) ?? rows;
+        if (IsLocal(table)) rows = Math.Min(rows, bound);
         foreach (var (field, keys) in plan.Sieves)
         {
             rows *= Math.Min(1, keys.Count / (Values(table, field) is > 0 and var values ? values : records));
@@ -96,11 +98,11 @@ internal sealed class TableSizes(SqlRun run)
         ReadRules.Of(table.Definition).Values(store, attribute, TableSample.Of(store).Values(store, attribute), Records(table));
 
     /// <summary>A SELECT may be planned several times, and each look into an index costs more than all the rest of a plan.</summary>
-    private double Found(TablePlan plan, SearchCondition condition)
+    private (double Records, double Bound) Found(TablePlan plan, SearchCondition condition)
     {
         var filter = plan.Filter?.Source is { } source && !source.Parts().Any(part => part is Call { Detail: not null }) ? source : null;
-        if (_found.TryGetValue(plan.Table, out var known) && filter is not null && known.Filter?.IsSameAs(filter) == true) return known.Records;
-        return (_found[plan.Table] = (filter, SearchEstimates.Of(ViewOf(plan.Table), plan.Table.Definition, condition))).Item2;
+        if (_found.TryGetValue(plan.Table, out var known) && filter is not null && known.Filter?.IsSameAs(filter) == true) return known.Size;
+        return (_found[plan.Table] = (filter, SearchEstimates.WithBound(ViewOf(plan.Table), plan.Table.Definition, condition))).Item2;
     }
 
     private double ScanCost(BoundTable table)

@@ -98,8 +98,9 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
     {
         if (plan.IndexLookup is not null) return _right.Search(Indexes.IndexLookup.QueryFor(plan, row));
         var (field, value) = plan.Lookup!.Value;
-        return value.Cells.Of(row).Box() is not { } sought ? []
-            : _right.Search(new SearchQuery(SearchConditions.Compare(plan.Table.Definition, field, Comparator.Equals, sought)));
+        if (value.Cells.Of(row).Box() is not { } sought) return [];
+        var condition = SearchConditions.Compare(plan.Table.Definition, field, Comparator.Equals, sought);
+        return _right.Search(new SearchQuery(condition) { IsLookup = TableReads.IsLocal(plan) });
     }
 
     private IEnumerable<Task?> RightRows()

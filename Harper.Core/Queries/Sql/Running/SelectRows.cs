@@ -22,6 +22,10 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run, SubqueryConsumer? 
     /// <summary>The slots that the joins fill for later steps.</summary>
     private IEnumerable<int> Carried => plan.Tables.SelectMany(table => table.Carried ?? [.. table.Table.Slots.Values]);
 
+    /// <summary>Converting stored columns has no effect but its cost, so the rows before the page can do without.</summary>
+    private bool SkipsBeforeProjection => plan is { Offset: > 0, Sort: [], Distinct: false }
+        && Array.TrueForAll(plan.Values, value => value.Source is Field or Call { Intrinsic: Functions.Intrinsic.ReadColumn });
+
     public static async IAsyncEnumerable<object?[]> Of(SelectPlan plan, SqlRun run)
     {
         while (plan.Final is { } final) plan = await final().ConfigureAwait(false);
@@ -64,7 +68,8 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run, SubqueryConsumer? 
         var rows = StatementPart.OfGroups(plan) is { } part ? OnHolders(part) : plan.OnReplicas is { } join ? OnHolders(join, _row) : Here();
         if (plan.Leading is { } leading) rows = leading.Among(rows, _row);
         if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
-        rows = Projected(rows);
+        var skipped = SkipsBeforeProjection ? plan.Offset : 0;
+        rows = Projected(skipped > 0 ? Page(rows, skipped, long.MaxValue) : rows);
         if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => KeyOf(column))], [], Answer, run).Of(rows), "distinct");
         var wanted = plan.Offset + plan.Limit;
         if (plan is { IsSortedByFirst: true, SortsEarly: false } && wanted is { } enough) rows = UpToTies(rows, enough);
@@ -72,7 +77,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run, SubqueryConsumer? 
             rows = Noted(IncrementalSort.Of(rows, plan, Answer, run), "sort");
         else if (plan is { Sort.Length: > 0, SortsEarly: false })
             rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
-        if (plan is not { Limit: null, Offset: 0 }) rows = Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
+        if (plan is not { Limit: null, Offset: 0 }) rows = Noted(Page(rows, plan.Offset - skipped, plan.Limit ?? long.MaxValue), "limit");
         return plan.AfterPage is not { } afterPage ? rows
             : RowFlow.Unboxed(afterPage(RowFlow.BoxedAsync(rows, Answer, plan.Names.Length)), Answer, RowFlow.Slots(plan.Names.Length));
     }
@@ -135,7 +140,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run, SubqueryConsumer? 
     private IEnumerable<Task?> Grouped()
     {
         GroupedRows? grouped = null;
-        var takesBlocks = plan is { Groups: not null, Filter: null, KeySlots: [], AfterJoins: null };
+        var takesBlocks = plan is { Groups: not null, Filter: null, KeySlots: [], AfterJoins: null, GroupLimit: null };
         var rows = plan.Tables switch
         {
             [] => plan.Matched?.Invoke(_row) ?? [null],
@@ -149,6 +154,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run, SubqueryConsumer? 
             rows = Noted(new CellSorter([.. plan.KeySlots.Union(Carried)], new Direction[plan.KeySlots.Length], keep: null, run).Of(rows, _row), "keys");
         if (plan is { Sort.Length: > 0, SortsEarly: true }) rows = Noted(SortedEarly(rows, _row, _row = new Cell[_row.Length + plan.Sort.Length]), "sort");
         if (plan.AfterJoins is { } afterJoins) rows = Through(afterJoins, rows);
+        if (plan.GroupLimit is { } limit) rows = Noted(limit.Apply(rows, _row, run), "group limit");
         if (plan.Groups is not { } groups) return rows;
         grouped = new GroupedRows(RowFormula.CellsOf(groups.Key), groups.Aggregates, _row, run) { AnyOrder = groups.AnyOrder, Shown = groups.Shown };
         return Noted(grouped.Of(rows).Where(groups.Having, _row), "group");
