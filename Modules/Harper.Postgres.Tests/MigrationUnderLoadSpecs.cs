@@ -69,8 +69,9 @@ public sealed partial class MigrationUnderLoadSpecs
 
     private static async Task FillAsync(TestNode node)
     {
-        const string Tables = "CREATE TABLE account (aid int PRIMARY KEY, balance bigint, filler text); CREATE TABLE history (aid int, delta int)";
-        Assert.EndsWith("CREATE TABLE", await RunAsync(node, Tables), StringComparison.Ordinal);
+        const string Tables = "CREATE TABLE IF NOT EXISTS account (aid int PRIMARY KEY, balance bigint, filler text); "
+            + "CREATE TABLE IF NOT EXISTS history (aid int, delta int)";
+        await UntilAsync(async () => !(await RunAsync(node, Tables)).Contains("error", StringComparison.OrdinalIgnoreCase), "the tables exist");
         var load = $"INSERT INTO account SELECT i, 0, 'filler' FROM generate_series(1, {Rows}) i";
         for (var attempt = 1; ; attempt++)
         {
@@ -90,8 +91,12 @@ public sealed partial class MigrationUnderLoadSpecs
         if (Environment.GetEnvironmentVariable("HARPER_MIGRATION_LOG") is { } file) File.AppendAllLines(file, [line]);
     }
 
-    private static async Task AssertAllOrNothingAsync(TestNode node) =>
-        Assert.Contains(await RunAsync(node, "SELECT count(*) FROM account WHERE tier >= 0"), (string[])["0", $"{Rows}"]);
+    private static async Task AssertAllOrNothingAsync(TestNode node)
+    {
+        var count = 0;
+        await UntilAsync(async () => int.TryParse(await RunAsync(node, "SELECT count(*) FROM account WHERE tier >= 0"), out count), "the rows are counted");
+        Assert.Contains(count, (int[])[0, Rows]);
+    }
 
     private static Task UntilAsync(Func<Task<bool>> condition, string what) => Wait.UntilAsync(condition, what, (int)Deadline.TotalSeconds);
 
@@ -126,10 +131,9 @@ public sealed partial class MigrationUnderLoadSpecs
         await WaitForTransfersAsync();
         var leading = await Voters.LeaderAsync(_nodes);
         var (leader, follower) = (_nodes.Single(node => node == leading), _nodes.First(node => node != leading));
-        using var watcher = await PgProbe.LogInAsync(follower.Address);
         var running = RunAsync(follower, statement);
         var isActive = $"SELECT count(*) FROM pg_stat_activity WHERE query = '{statement}'";
-        await UntilAsync(async () => running.IsCompleted || await watcher.RowsAsync(isActive) == "1", "the statement runs");
+        await UntilAsync(async () => running.IsCompleted || await RunAsync(follower, isActive) == "1", "the statement runs");
 
         // In a large table the kill then meets work in progress.
         await Wait.PassAsync(TimeSpan.FromMicroseconds(2L * Rows), running);

@@ -52,7 +52,15 @@ public sealed class Voters : IAsyncLifetime
     internal static async Task JoinAsync(IReadOnlyList<TestNode> nodes)
     {
         var authorization = new { username = "admin", password = SecuredNode.Password };
-        foreach (var node in nodes.Skip(1)) await node.CallAsync(new { operation = "add_node", url = $"ws://{nodes[0].Address}:9933", authorization });
+        foreach (var node in nodes.Skip(1))
+        {
+            // A busy node may not check the password in time.
+            var join = new { operation = "add_node", url = $"ws://{nodes[0].Address}:9933", authorization };
+            (int Status, JsonElement Body) answer = default;
+            await Wait.UntilAsync(async () => (answer = await node.RunAsync(join)).Status < 500, $"{node.Address} joins", seen: () => $"{answer.Body}");
+            Assert.True(answer.Status == 200, $"{answer.Body}");
+        }
+
         await Kennel.CreateAsync(nodes[0], "job", "id:Int n:Int", "\"consistency\": \"cluster\",");
         foreach (var node in nodes)
         {

@@ -215,18 +215,58 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
     }
 
     [Fact]
+    public async Task A_policy_should_apply_to_each_row_of_a_large_transaction()
+    {
+        var node = voters.Nodes[0];
+        using var admin = await CreateAsync("fenced");
+        await RunAsync(admin, "ALTER TABLE fenced ADD owner text; CREATE TABLE pen (id int PRIMARY KEY REFERENCES fenced ON DELETE CASCADE)");
+        await RunAsync(admin, "UPDATE fenced SET owner = CASE WHEN id <= 20 THEN 'bea' END; INSERT INTO pen SELECT id FROM fenced");
+        await UntilCleanAsync();
+        var fenced = Grant(new { read = "owner = $user", write = "n < 10", delete = "id < 20", fill = "owner = $user" });
+        var tables = new { fenced, pen = Grant(new { read = "id < 0" }) };
+        await node.CallAsync(new { operation = "add_role", role = "tenant", permission = new { data = new { tables } } });
+        await node.CallAsync(new { operation = "add_user", role = "tenant", username = "bea", password = SecuredNode.Password, active = true });
+        using var bea = await LogInAsync(node.Address, "bea");
+        const string Large = "UPDATE fenced SET n = n + 1", Insert = "INSERT INTO fenced (id, n) SELECT i, 0 FROM generate_series";
+        (string Sql, string State)[] refused =
+        [
+            ("UPDATE fenced SET n = id / 2", "42501"),
+            ("UPDATE fenced SET owner = 'eve'", "42501"),
+            ("DELETE FROM fenced", "42501"),
+            ("INSERT INTO fenced (id, n) SELECT 100 + i, i FROM generate_series(1, 10) i", "42501"),
+            ($"{Insert}(40, 30, -1) i", "23505"),
+            ($"{Insert}(1, 21) i ON CONFLICT (id) DO UPDATE SET owner = 'bea'", "23505"),
+            ($"{Insert}(1, 20) i ON CONFLICT (id) DO UPDATE SET n = 10", "42501"),
+            ($"UPDATE fenced SET n = 10 WHERE id = 1; {Large} WHERE id > 1", "42501"),
+            ($"{Large}; UPDATE fenced SET n = 10 WHERE id = 1", "42501"),
+            ($"{Large}; DELETE FROM fenced WHERE id = 20; INSERT INTO fenced VALUES (20, 0)", "42501"),
+        ];
+        foreach (var (sql, state) in refused)
+            Assert.True((await bea.AskAsync(sql)).EndsWith($"error {state}; ready I", StringComparison.Ordinal), $"{sql}: {bea.Complaint}");
+
+        await RunAsync(bea, $"BEGIN ISOLATION LEVEL REPEATABLE READ; {Insert}(41, 50) i; {Large}");
+        Assert.NotEmpty(DataOf(node).Engine.Catalog.Schema.IntentTables);
+        Assert.Equal("30|30", await bea.RowsAsync("SELECT count(*), sum(n) FROM fenced"));
+        await RunAsync(bea, "DELETE FROM fenced WHERE id < 10; DELETE FROM fenced WHERE id = 10; COMMIT");
+        await RunAsync(bea, $"{Insert}(41, 60) i ON CONFLICT DO NOTHING");
+        Assert.Equal("40|30|20|20", await admin.RowsAsync("SELECT count(*), count(owner), sum(n), (SELECT count(*) FROM pen) FROM fenced"));
+
+        static object Grant(object rows) => new { read = true, insert = true, update = true, delete = true, rows };
+    }
+
+    [Fact]
     public async Task A_size_limit_should_say_why_intents_are_unavailable()
     {
         var node = voters.Nodes[0];
         using var admin = await LogInAsync(node.Address);
         await RunAsync(admin, "CREATE TABLE bulky (id int PRIMARY KEY, body text)");
-        var rows = new { read = "id > 0" };
+        var rows = new { read = "id > 0", after = "id = $old.id" };
         var bulky = new { read = true, insert = true, update = true, delete = true, attribute_permissions = Array.Empty<object>(), rows };
         await node.CallAsync(new { operation = "add_role", role = "limited", permission = new { data = new { tables = new { bulky } } } });
         await node.CallAsync(new { operation = "add_user", role = "limited", username = "ann", password = SecuredNode.Password, active = true });
         using var ann = await LogInAsync(node.Address, "ann");
         Assert.Equal("error 54000; ready I", await ann.AskAsync("INSERT INTO bulky SELECT i, repeat('x', 500000) FROM generate_series(1, 33) i"));
-        Assert.EndsWith("has a row-level security policy", ann.Fields['M']);
+        Assert.EndsWith("depends on more than the row itself", ann.Fields['M']);
     }
 
     [Fact]

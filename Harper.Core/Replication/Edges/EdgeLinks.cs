@@ -83,6 +83,10 @@ internal static class EdgeLinks
         : record.Terms.Where(terms => NamesEdge(terms.Flow, record.Name, database)).Select(terms => (NodeName?)terms.Peer)
             .Concat(EntriesOf(record.Replicates).Where(entry => entry.Rows!.Edge == record.Name && entry.Database == database).Select(entry => entry.Peer));
 
+    public static IEnumerable<TableName> FilteredTables(NodeRecord? record, DatabaseName database) => record is null ? []
+        : record.Terms.SelectMany(terms => EntriesOf(terms.Flow)).Concat(EntriesOf(record.Replicates))
+            .Where(entry => (entry.Database ?? database) == database).SelectMany(entry => entry.Rows!.Where.Keys);
+
     private static bool NamesEdge(FlowRule? rule, NodeName node, DatabaseName database) =>
         EntriesOf(rule).Any(entry => entry.Rows!.Edge == node && (entry.Database ?? database) == database);
 }

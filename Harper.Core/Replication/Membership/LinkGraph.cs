@@ -41,8 +41,6 @@ internal sealed class LinkGraph
                 && (!sharded.Contains(each.Database) || side.Shard == sides[peer].Shard)));
     }
 
-    public static bool IsEdge(NodeRecord record, DatabaseName database) => new Side(record).IsEdgeIn(database);
-
     public bool IsOuter(NodeName node) => _outer.Contains(node);
 
     public IReadOnlySet<NodeName> NeighboursOf(NodeName node) => _neighbours.GetValueOrDefault(node) ?? [];

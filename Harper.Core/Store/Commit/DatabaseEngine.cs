@@ -143,7 +143,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         {
             // The statistics are read first, so that they count no commit that the snapshot lacks.
             var statistics = _statistics;
-            return IntentView.WithCommitted(new ReadView(_state, _catalog, _state.Store.Snapshot(), statistics, now));
+            return IntentView.WithCommitted(new ReadView(_state, _catalog, _state.Store.Snapshot(), statistics, now), _positions);
         }
     }
 

@@ -124,6 +124,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
         for (var at = 0; at < Count; at++)
         {
             if (this[at].Table == last) continue;
+
+            // A SQL session applies the policy to its write intents, and no client can name their tables.
+            if (Schema.HiddenTables.HoldsIntents(Schema.SchemaRow.SubjectOf(this[at].Table, this[at].Key))) continue;
             var rights = catalog.Find(last = this[at].Table) is { } table ? rules.On(catalog, table) : RowRights.None;
             if (rights is not null) (Rights ??= [])[last] = rights;
         }

@@ -136,11 +136,16 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     public bool MayLackTables(IDatabaseHandle database) => consensus.OtherVoters is null && !Taken(database, _ => true).IsNone
         && Taken(database, consensus.KnownVoters.Contains) != TableFilter.All;
 
-    /// <summary>The session checks constraints and so needs all tables. An edge would miss the intents of rows that leave its filter.</summary>
-    public bool AllowsIntents(IDatabaseHandle database) => !MayLackTables(database) && database.Engine.Positions.RowFilters.IsEmpty
+    /// <summary>A session with write intents checks constraints, and so needs all rows of all tables.</summary>
+    public bool ExchangesAllTables(IDatabaseHandle database) => !MayLackTables(database)
+        && database.Engine.Positions.RowFilters.All(peer => peer.Value.Edge == peer.Key)
         && (consensus.OtherVoters is not null
-            || view.Current.Plan.Peers.Values.Any(peer => peer.Links.GetValueOrDefault(database.Name)?.Sends == TableFilter.All))
-        && !view.Current.Plan.Peers.Keys.Any(peer => view.Current.Records.Find(peer) is { } record && LinkGraph.IsEdge(record, database.Name));
+            || view.Current.Plan.Peers.Values.Any(peer => peer.Links.GetValueOrDefault(database.Name)?.Sends == TableFilter.All));
+
+    /// <summary>The tables of which some edge has only a part.</summary>
+    public IEnumerable<TableName> FilteredTables(IDatabaseHandle database) =>
+        view.Current.Plan.Peers.Keys.SelectMany(peer => Core.Edges.EdgeLinks.FilteredTables(view.Current.Records.Find(peer), database.Name))
+            .Concat(database.Engine.Positions.RowFilters.Values.SelectMany(filter => filter.Tables));
 
     public IEnumerable<string> Alarms(double now) => UndecidedWrites(now).Concat(
         from database in databases.All

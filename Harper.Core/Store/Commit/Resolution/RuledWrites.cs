@@ -97,9 +97,11 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
         !followsWrite && request.RightsOn(message.Table) is not null && Message.Of(message.Value).IsNote;
 
     /// <summary>The words name the condition, but neither its text nor anything of a row. A hidden row always fails <c>read</c>.</summary>
-    private static CommitResult.Rejected Refusal(TableState table, string what, RuleName condition) => new(
+    private static CommitResult.Rejected Refusal(TableState table, string what, RuleName condition) => Refusal(table.Name, what, condition);
+
+    public static CommitResult.Rejected Refusal(Identity.TableName table, string what, RuleName condition) => new(
         CommitRejection.AgainstRule,
-        $"The rule for the rows of '{table.Name}' does not let this user write this {what}, so nothing was written: "
+        $"The rule for the rows of '{table}' does not let this user write this {what}, so nothing was written: "
         + $"its '{TableRule.NameOf(condition)}' condition does not hold");
 
     /// <summary>The record as the earlier writes of the transaction leave it.</summary>

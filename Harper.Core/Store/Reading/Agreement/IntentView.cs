@@ -2,6 +2,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -25,16 +26,18 @@ internal sealed class IntentView(IReadView stored, IReadView intentSource, IRead
 
     public bool HasBlobs => stored.HasBlobs;
 
-    public static IReadView WithCommitted(IReadView view)
+    private ReplicationPositions? Positions { get; init; }
+
+    public static IReadView WithCommitted(IReadView view, ReplicationPositions positions)
     {
         if (view.Catalog.Schema.IntentTables.IsEmpty) return view;
         var committed = WriteIntents.In(view.Catalog).Where(table => WriteIntents.StateOf(table).IsCommitted).ToList();
-        return committed is [] ? view : new IntentView(view, view, committed);
+        return committed is [] ? view : new IntentView(view, view, committed) { Positions = positions };
     }
 
     public bool TryRead(TableDefinition table, RecordKey key, out VisibleRecord record)
     {
-        foreach (var intents in IntentsOn(table))
+        foreach (var intents in AllIntentsOn(table))
         {
             if (!intentSource.TryRead(intents, key, out record)) continue;
             if (ResolvedRow(intents, table, key, record.Version) is null) return !WriteIntents.IsDeletion(record.Record);
@@ -60,15 +63,16 @@ internal sealed class IntentView(IReadView stored, IReadView intentSource, IRead
 
     public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch)
     {
+        var tables = AllIntentsOn(table);
         var rows = SourceOf(table).Scan(table, after, descending, watch);
-        if (IntentsOn(table) is not [_, ..] tables) return rows;
+        if (tables is []) return rows;
         var intents = tables.Select(one => intentSource.Scan(one, after, descending, watch));
         return new IntentKeyScan([.. intents, rows], descending) { Watch = watch };
     }
 
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false)
     {
-        if (IntentsOn(table) is not [_, ..] tables) return SourceOf(table).ScanIndex(table, attribute, range, descending);
+        if (AllIntentsOn(table) is not [_, ..] tables) return SourceOf(table).ScanIndex(table, attribute, range, descending);
         if (Array.Exists(tables, one => one.Find(attribute.Name) is not { Indexed: true }))
             throw new OperationError(412, $"An index of table '{table.Name}' {WriteCondition.StaleRead}");
         var intents = tables.Select(one => intentSource.ScanIndex(one, one.Find(attribute.Name)!, range, descending));
@@ -83,7 +87,7 @@ internal sealed class IntentView(IReadView stored, IReadView intentSource, IRead
 
     public TableStore[] LayersOf(TableDefinition table)
     {
-        var (intents, below) = (Array.ConvertAll(IntentsOn(table), intentSource.StoreOf), SourceOf(table).LayersOf(table));
+        var (intents, below) = (Array.ConvertAll(AllIntentsOn(table), intentSource.StoreOf), SourceOf(table).LayersOf(table));
         return below is [] || Array.IndexOf(intents, null) >= 0 ? [] : [.. intents.OfType<TableStore>(), .. below];
     }
 
@@ -114,6 +118,15 @@ internal sealed class IntentView(IReadView stored, IReadView intentSource, IRead
     public void Dispose() => stored.Dispose();
 
     private TableDefinition[] IntentsOn(TableDefinition table) => table.IgnoresIntents ? [] : _byTarget.GetValueOrDefault(table.Name, []);
+
+    /// <summary>An edge that was added during the transaction lacks the intents of rows that are deleted or leave its filter.</summary>
+    private TableDefinition[] AllIntentsOn(TableDefinition table)
+    {
+        var tables = IntentsOn(table);
+        if (tables is [] || Positions?.HasOnlySomeRows(table.Name) != true) return tables;
+        var message = $"This edge node has only a part of a large transaction on '{table.Name}' so far: try again, or read on a hub";
+        throw new OperationError(503, message) { RetryAfterSeconds = 1 }.Unwritten();
+    }
 
     /// <summary>It has the values of the intent, but subscribers match it with the log by its later stamp.</summary>
     private Row? ResolvedRow(TableDefinition intents, TableDefinition table, RecordKey key, double version) =>

@@ -17,6 +17,9 @@ internal static class InitialLoad
     {
         var (transaction, database, target) = (scope.Transaction, scope.Database.Name, HiddenTables.TargetOf(intents.Name));
         if (!Threshold.BufferedWrites.IsExceeded(inserted / MinBuffers, PendingRows.BufferWrites)) return;
+
+        // The swap is a schema change, which a caller under a row-level security policy may not commit.
+        if (scope.Caller.Rules?.MayLimit(scope.Database.Engine.Catalog) == true) return;
         if (transaction.Pending.Intents!.On(target).Count() > 1 || !IsEmpty()) return;
         WantedLock[] wanted = [WantedLock.OfTable(database, target, LockMode.AccessExclusive)];
         if (!await transaction.Locks.TryTakeAsync(database, wanted, LockWait.Refuse, scope.Cancellation).ConfigureAwait(false) || !IsEmpty()) return;

@@ -41,6 +41,7 @@ internal sealed class LargeChange(PgLowering source, WriteLowering plan, PgSessi
     public async Task<RowBatch> ComputeAsync(LatestRows latest, List<object?[]> rows)
     {
         var table = latest.Table(plan.Table.Definition.Name);
+        var policy = latest.PolicyOf(table.Name);
         var trustsVersions = !latest.HasCommittedIntents(table.Name);
         var (changes, written, keys) = (new List<RowChange>(rows.Count), new List<RowAtHand>(rows.Count), new HashSet<RecordKey>(rows.Count));
         Dictionary<RecordKey, EncodedRecord> outdated = [], withoutValues = [];
@@ -55,7 +56,7 @@ internal sealed class LargeChange(PgLowering source, WriteLowering plan, PgSessi
             var hasChanged = !(current?.Version <= beganAt);
             if (hasChanged && latest.HasOwnIntent(table.Name, key)) continue;
             if (Snapshot is not null && Snapshot.ReadRow(table, key)?.Latest.Version != current?.Version) throw PgIsolation.ConcurrentUpdate();
-            if (current is not { Record: var before }) continue;
+            if (current is not { Record: var before } || policy?.Shows(before) == false) continue;
 
             bytes += WriteIntents.SizeOf(before);
             if (hasChanged || (!trustsVersions && latest.HasCommittedIntent(table.Name, key))) outdated[key] = before;
@@ -72,6 +73,7 @@ internal sealed class LargeChange(PgLowering source, WriteLowering plan, PgSessi
         void Add(object?[] row, EncodedRecord before)
         {
             var change = _declared.Changed(plan.Change!.Columns, row.Skip(1), before, WriteCondition.Known).Change;
+            policy?.Check(change);
             changes.Add(change);
             written.Add(new RowAtHand(change.After ?? before, row));
         }

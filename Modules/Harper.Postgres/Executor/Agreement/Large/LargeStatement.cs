@@ -84,7 +84,7 @@ internal sealed class LargeStatement
         using var host = _session.HostOf(_prepared.Text, _scope.Cancellation);
 
         // The snapshot is fixed before the first batch, so that the statement never reads its own writes.
-        var snapshot = host.Scope.View(_table.Database);
+        var snapshot = host.Scope.ViewWithHiddenRows(_table.Database);
         var (source, plan, _) = await PlanAsync(locks.ContextOf(host)).ConfigureAwait(false);
         var columns = _prepared.Checked(PgField.Of(plan.Returning));
         _returned = columns is null ? null : new ReturnedRows(_transaction.Large.Scratch, columns.Length);
@@ -189,11 +189,12 @@ internal sealed class LargeStatement
     private List<RowChange> NewRows(LatestRows latest, WriteLowering plan, List<object?[]> rows)
     {
         var (table, declared) = (latest.Table(Name), new DeclaredRecords(plan, latest.Constraints, _session.Caller));
-        var changes = new List<RowChange>(rows.Count);
+        var (changes, policy) = (new List<RowChange>(rows.Count), latest.PolicyOf(Name));
         for (var bytes = 0L; changes.Count < rows.Count && bytes < 2 * WriteIntents.BatchBytes;)
         {
             var write = declared.Inserted(rows[changes.Count]);
-            changes.Add(new RowChange(table, write.Key, null, write.Value));
+            changes.Add(new RowChange(table, write.Key, null, policy?.Fill(table, write.Value, latest.Judge) ?? write.Value));
+            policy?.Check(changes[^1]);
             bytes += WriteIntents.SizeOf(write.Value);
         }
 
@@ -222,7 +223,14 @@ internal sealed class LargeStatement
         }
 
         if (plan.Change is { } change) await records.ChangeAsync(change, null, needsWhole: false).ConfigureAwait(false);
-        return new RowBatch(consumed, [.. latest.Constraints.Changes], plan.Written);
+        List<RowChange> changes = [.. latest.Constraints.Changes];
+        if (latest.PolicyOf(Name) is { } policy)
+        {
+            changes = changes.ConvertAll(one => one.Before is null ? one with { After = policy.Fill(table, one.After!.Value, latest.Judge) } : one);
+            changes.ForEach(one => policy.Check(one));
+        }
+
+        return new RowBatch(consumed, changes, plan.Written);
 
         // The rows that it updates may be much wider than those that it proposes.
         IEnumerable<object?[]> WhileThereIsRoom()

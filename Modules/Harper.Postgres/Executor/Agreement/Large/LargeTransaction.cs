@@ -72,12 +72,17 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
         {
             var inserted = writes[name].Where(write => write.Mode == WriteMode.Insert).Select(write => write.Key).ToHashSet();
             var conditions = writes[name].Where(write => write.Condition is not null).ToLookup(write => write.Key);
+
+            // As in PostgreSQL, no policy applies to the actions of foreign keys.
+            var named = writes[name].Where(write => write.Source != WriteSource.Action).Select(write => write.Key).ToHashSet();
             foreach (var batch in IntentWriter.Batches(pending.Tables[name].LastForms(), form => form.Record))
             {
                 await writer.WriteAsync(name, latest =>
                 {
                     var changes = latest.ChangesOf(name, batch, inserted);
                     RefuseOutdated(latest, latest.Table(name), changes, conditions);
+                    var policy = latest.PolicyOf(name);
+                    foreach (var change in changes.Where(one => named.Contains(one.Key))) policy?.Check(change, inserted.Contains(change.Key));
                     return Task.FromResult(changes);
                 }).ConfigureAwait(false);
             }
@@ -171,12 +176,16 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
 
     private string? FindObstacle(IDatabaseHandle database, Caller caller)
     {
-        // Only the leader applies row-level security to writes, and it cannot do so for intents.
-        if (caller.Rules?.MayLimit(database.Engine.Catalog) == true) return "this role or database has a row-level security policy";
+        if (IntentPolicy.FindObstacle(caller.Rules, database.Engine.Catalog) is { } policy) return policy;
         if (transaction.Pending.Intents is not null) return null;
         if (!transaction.Pending.LoadedTables.IsEmpty) return "this transaction has rewritten a table for a bulk load";
         if (!parts.Data.AllKnowWriteIntents) return "a member runs an earlier release, or has not connected since this node started";
-        return parts.Data.Writes.Agreed!.AllowsIntents(database) ? null : "the database is replicated with row or table filters";
+        var agreed = parts.Data.Writes.Agreed!;
+        if (!agreed.ExchangesAllTables(database)) return "this node replicates only a part of the database";
+
+        // An edge could not read such a table until the intents are resolved.
+        var filtered = agreed.FilteredTables(database).Select(database.Engine.Catalog.Find).OfType<TableDefinition>().FirstOrDefault(CanHaveIntents);
+        return filtered is null ? null : $"table \"{filtered.Name}\" is replicated with a row filter";
     }
 
     /// <summary>Applies the conditions that the leader would have checked at the commit.</summary>

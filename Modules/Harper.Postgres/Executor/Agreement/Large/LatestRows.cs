@@ -13,6 +13,7 @@ namespace Harper.Actors.Postgres;
 /// <summary>The latest rows of a database under a large transaction's own intents, for one batch or one pass of checks.</summary>
 internal sealed class LatestRows : IDisposable
 {
+    private readonly LargeScope _scope;
     private readonly OwnIntents? _own;
     private readonly IReadView _view;
 
@@ -27,6 +28,7 @@ internal sealed class LatestRows : IDisposable
     {
         // The version is read first, so that the snapshot has at least that.
         Version = scope.Version;
+        _scope = scope;
         _own = pending.Intents;
         Host = SqlHost.Of(scope.Text, null, scope.Parts.Data, scope.Caller, scope.Parts.Sql);
         Host.Session.PendingSchema = pending.Schema;
@@ -34,7 +36,7 @@ internal sealed class LatestRows : IDisposable
         Context = new PgContext(Host, scope.Transaction.Settings, scope.Transaction.Began) { Pending = pending, Sequences = sequences };
         Constraints = new PgConstraints(scope.Parts, scope.Database.Name, Context, sequences);
         Constraints.Rows.MayRepeatRows = true;
-        _view = Host.Scope.View(scope.Database.Name);
+        _view = Host.Scope.ViewWithHiddenRows(scope.Database.Name);
     }
 
     public double Version { get; }
@@ -53,6 +55,9 @@ internal sealed class LatestRows : IDisposable
     public TableDefinition Table(TableName name) =>
         _view.Catalog.Find(name) is { Declaration: not null } table ? table : throw PgTransaction.Overtaken();
 
+    public IntentPolicy? PolicyOf(TableName table) => IntentPolicy.Of(_scope, table);
+
+    /// <summary>Finds the rows that a policy hides from the caller too.</summary>
     public VisibleRecord? Read(TableDefinition table, RecordKey key)
     {
         if (table.Name != _read) OpenSources(table);
