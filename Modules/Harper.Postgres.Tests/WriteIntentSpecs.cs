@@ -251,7 +251,8 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
         await RunAsync(bea, $"{Insert}(41, 60) i ON CONFLICT DO NOTHING");
         Assert.Equal("40|30|20|20", await admin.RowsAsync("SELECT count(*), count(owner), sum(n), (SELECT count(*) FROM pen) FROM fenced"));
 
-        static object Grant(object rows) => new { read = true, insert = true, update = true, delete = true, rows };
+        static object Grant(object rows) =>
+            new { read = true, insert = true, update = true, delete = true, attribute_permissions = Array.Empty<object>(), rows };
     }
 
     [Fact]
@@ -267,6 +268,34 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
         using var ann = await LogInAsync(node.Address, "ann");
         Assert.Equal("error 54000; ready I", await ann.AskAsync("INSERT INTO bulky SELECT i, repeat('x', 500000) FROM generate_series(1, 33) i"));
         Assert.EndsWith("depends on more than the row itself", ann.Fields['M']);
+    }
+
+    [Fact]
+    public async Task An_index_created_after_a_large_write_should_not_rewrite_the_table()
+    {
+        const string ByIndex = "SELECT count(*), max(id) FROM wide WHERE n = 1";
+        using PgProbe large = await CreateAsync("wide"), other = await LogInAsync(voters.Nodes[0].Address);
+        _buffer.Dispose();
+        await RunAsync(large, "INSERT INTO wide SELECT i, 0, i FROM generate_series(31, 1100) i");
+        using var buffer = new SmallBuffer();
+        await voters.UntilReplicatedAsync();
+        var head = DataOf(voters.Nodes[0]).Engine.Positions.Head;
+        await RunAsync(large, "BEGIN; UPDATE wide SET n = 1 WHERE id <= 20; SAVEPOINT a; DELETE FROM wide WHERE id BETWEEN 16 AND 25");
+        Assert.Equal("t", await large.RowsAsync("SELECT pg_table_size('wide') IS NOT NULL"));
+        await RunAsync(large, "SAVEPOINT b; CREATE INDEX ON wide (n, u); ROLLBACK TO b; UPDATE wide SET n = 1 WHERE id = 99; CREATE INDEX ON wide (n)");
+        Assert.Equal("16|99", await large.RowsAsync(ByIndex));
+        Assert.Equal("1100|0", await other.RowsAsync("SELECT count(*), sum(n) FROM wide"));
+
+        var interrupted = buffer.InterruptAfterOneBatchAsync();
+        var committing = large.AskAsync("COMMIT");
+        await interrupted;
+        Assert.Equal("16|99", await other.RowsAsync(ByIndex));
+        buffer.OnBatch = null;
+        Assert.Equal("COMMIT; ready I", await committing);
+        await UntilCleanAsync();
+        Assert.Equal("16|99", await other.RowsAsync(ByIndex));
+        Assert.Equal("1090|16", await other.RowsAsync("SELECT count(*), sum(n) FROM wide"));
+        Assert.Equal(26, ChangesSince(DataOf(voters.Nodes[0]), head, "wide"));
     }
 
     [Fact]

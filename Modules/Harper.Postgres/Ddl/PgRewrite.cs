@@ -24,6 +24,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         try
         {
             await RewriteAsync(rows).ConfigureAwait(false);
+            foreach (var table in rows.Reindexed) await _transaction.Large.ReindexAsync(_database, table, session.Caller, cancellation).ConfigureAwait(false);
             Validate(rows);
         }
         catch (OperationError broken) when (broken.Violation is not null)

@@ -69,8 +69,8 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
 
     /// <summary>About what the records take in the files of this node.</summary>
     public long? Bytes =>
-        IsReadable && Host.Scope.View(database).StoreOf(definition) is { AllRows: var rows } stored
-            ? stored.Store.ApproximateBytes(rows.Family, rows.From, rows.To) : null;
+        IsReadable && Host.Scope.View(database).LayersOf(definition) is [_, ..] layers
+            ? layers.Sum(layer => layer.Store.ApproximateBytes(layer.AllRows.Family, layer.AllRows.From, layer.AllRows.To)) : null;
 
     /// <summary>Those of the statement's snapshot, up to the last that may have changed this table; null: other nodes hold records too.</summary>
     public long? Commits => Store is { } store ? Math.Min(store.Commits, store.State.ChangedIn) : null;

@@ -39,7 +39,14 @@ internal sealed class RowConsequences
         // An intent table has the columns and indexes that its target had when it was created.
         var reshaped = _all.Where(change => change.Before is { } before
             && (!before.Indexes.SequenceEqual(change.After.Indexes) || IsFilled(change.After)));
-        if (pending.Intents is { } intents) Folded.UnionWith(reshaped.Select(change => new TableName(change.Before!.Name)).Intersect(intents.Targets));
+        foreach (var (before, after) in reshaped)
+        {
+            var name = new TableName(before!.Name);
+            if (pending.Intents?.Targets.Contains(name) != true || Folded.Contains(name)) continue;
+            var keepsRows = !IsFilled(after) && !after.NeedsRewrite && before.Life.Began > 0 && avoidsRewrite(before.Life.Table);
+            (keepsRows ? Reindexed : Folded).Add(name);
+        }
+
         Rewritten = _all.FindAll(change => change.Before is { } before && !draft.Emptied.Contains(before.Name)
             && (change.After.NeedsRewrite || RewritesColumns(change, avoidsRewrite) || Folded.Contains(new TableName(before.Name))));
         foreach (var change in Changed) TableOptions.RefuseWhatCannotHold(draft.Schema, change.Before, change.After, Rewritten.Contains(change));
@@ -58,6 +65,9 @@ internal sealed class RowConsequences
 
     /// <summary>The tables whose pending writes end here, by their names before the statement.</summary>
     public HashSet<TableName> Folded { get; }
+
+    /// <summary>The tables whose write intents stay valid, but need other indexes.</summary>
+    public HashSet<TableName> Reindexed { get; } = [];
 
     /// <summary>What the statement changes or rewrites. Any other transaction must keep away from these names until this one has ended.</summary>
     public IEnumerable<string> Names =>

@@ -65,6 +65,26 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
         return changes;
     }
 
+    /// <summary>Moves a table's intents to a new intent table, which has the indexes that the transaction has declared since.</summary>
+    public async Task ReindexAsync(TableName table)
+    {
+        var pending = _transaction.Pending;
+        using var earlier = new LatestRows(scope, pending);
+        _transaction.Define(pending.WithIntents(_database, pending.Intents!.Without(new HashSet<TableName> { table })));
+        var intents = await scope.RetryAsync(() => CreateAsync(table)).ConfigureAwait(false);
+        _transaction.Large.NoteCopied(intents.Name);
+        var depth = _locks.Depth;
+        foreach (var batch in Batches(earlier.CopyIntents(table, intents.Name), write => write.Value))
+        {
+            scope.Cancellation.ThrowIfCancellationRequested();
+
+            // The earlier intents keep these rows locked until the commit, so none has changed.
+            batch[0] = batch[0] with { Condition = new WriteCondition { UnmodifiedSince = earlier.Version } };
+            await SendAsync(batch).ConfigureAwait(false);
+            _locks.ReleaseTo(depth);
+        }
+    }
+
     private async Task<List<RowChange>> WriteAsync(TableName table, Func<LatestRows, Task<List<RowChange>>> compute, bool completesMoves)
     {
         var intents = _transaction.Pending.Intents?.On(table).LastOrDefault();

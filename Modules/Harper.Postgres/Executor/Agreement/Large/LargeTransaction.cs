@@ -98,6 +98,10 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
         bool IsEnforced(Reference reference) => !exempt.Contains(reference.Child.Name.Value) && !exempt.Contains(reference.Parent.Name.Value);
     }
 
+    /// <inheritdoc cref="IntentWriter.ReindexAsync"/>
+    public Task ReindexAsync(DatabaseName database, TableName table, Caller caller, CancellationToken cancellation) =>
+        new IntentWriter(ScopeOf(database, caller, "", cancellation), session: null).ReindexAsync(table);
+
     public Task CheckDeferredAsync(Caller caller, Predicate<SpilledCheck> isMeant, CancellationToken cancellation) =>
         transaction.Pending is { Deferred.Spilled.IsEmpty: false, Schema: var (database, _) }
             ? new LargeChecks(ScopeOf(database, caller, "SET CONSTRAINTS", cancellation)).CheckDeferredAsync(isMeant)
@@ -144,6 +148,8 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
 
     public void NoteWritten(TableName intents, List<RowChange> changes) =>
         _inserted[intents] = changes.TrueForAll(change => change.Before is null) ? _inserted.GetValueOrDefault(intents, 0) + changes.Count : null;
+
+    public void NoteCopied(TableName intents) => _inserted[intents] = null;
 
     public void NoteCreated(LargeScope scope, TableName intents) => _created.Add((scope, intents));
 

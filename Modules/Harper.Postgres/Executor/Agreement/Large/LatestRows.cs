@@ -6,6 +6,7 @@ using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
+using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Actors.Postgres;
@@ -105,6 +106,17 @@ internal sealed class LatestRows : IDisposable
         }
 
         return changes;
+    }
+
+    /// <summary>The transaction's latest intent for each row of a table, with the deletions, as writes to another intent table.</summary>
+    public IEnumerable<LocalWrite> CopyIntents(TableName table, TableName to)
+    {
+        using var intents = new IntentKeyScan([.. _own!.On(table).Reverse().Select(one => _view.Scan(one))], descending: false) { ShowsDeletions = true };
+        while (intents.MoveNext())
+        {
+            var (key, row) = (new RecordKey(intents.Current.Key.Span.ToArray()), intents.Current.Record);
+            yield return new LocalWrite(to, key, WriteMode.Update, row with { Values = row.Values.ToArray() }, ExpiresAt: intents.Current.ExpiresAt);
+        }
     }
 
     /// <summary>Deleted rows count.</summary>
