@@ -180,6 +180,10 @@ public sealed class ReadLeaseSpecs(Regions regions) : IClassFixture<Regions>
         foreach (var read in Reads(leaf)) Assert.Contains("second", (await read()).Body);
         await leaf.DrainAsync();
         await leaf.StopAsync();
+
+        // The opt-ins of the other specs need every member.
+        await follower.CallAsync(new { operation = "remove_node", name = leaf.Address });
+        await Wait.UntilAsync(() => regions.Voting.All(node => TablesOf(node).Parts.Others.All.Count == 2), "the leaf is removed");
     }
 
     private Func<Task<Exchange>>[] Reads(LocalNode node) =>

@@ -120,7 +120,8 @@ internal static class Grouping
     private static string? WhyNoQuorum(List<Fellow> electors, Func<Fellow, bool> counts)
     {
         var met = electors.FindAll(fellow => !fellow.IsUnmet);
-        var missing = met.Where(fellow => !counts(fellow)).Select(fellow => $"{fellow.Name} ({fellow.Trouble ?? "it is still becoming a voter, so try again"})").ToList();
+        var missing = met.Where(fellow => !counts(fellow))
+            .Select(fellow => $"{fellow.Name} ({fellow.Trouble ?? "it is still becoming a voter, so try again"})").ToList();
         return 2 * missing.Count < met.Count + 1 ? null
             : $"the first decision needs a majority of {met.Count + 1} members, and lacks {string.Join(", ", missing)}";
     }
