@@ -257,7 +257,10 @@ public sealed class ClusterFeature
 
     /// <summary>The operations that compare tables with the other members and merge what differs (rule 28).</summary>
     public IOperationFamily CreateVerification(IDatabaseDirectory databases) =>
-        new VerifyOperation(databases, ComparisonOf(databases));
+        new VerifyOperation(databases, ComparisonOf(databases))
+        {
+            IsJoining = () => !View.Current.Plan.Peers.IsEmpty && !(Life.Facts.HasCaughtUp && Board.All.Any(peer => peer.IsReachable)),
+        };
 
     private IEnumerable<NodeName> Members(DatabaseName database) =>
         View.Current.Plan.Peers.Values.Where(peer => peer.Dialled.Any(link => link.Database == database)).Select(peer => peer.Peer);

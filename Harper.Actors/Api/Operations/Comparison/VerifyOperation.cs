@@ -21,6 +21,9 @@ public sealed class VerifyOperation(IDatabaseDirectory databases, DatabaseCompar
             with { Deadline = TimeSpan.FromMinutes(30) },
     ];
 
+    /// <summary>Whether this node has peers, and reaches none or has not caught up with them.</summary>
+    internal Func<bool> IsJoining { get; init; } = () => false;
+
     private static DatabaseName? Parse(OperationCall call)
     {
         var check = new FieldCheck(call.Fields);
@@ -31,6 +34,9 @@ public sealed class VerifyOperation(IDatabaseDirectory databases, DatabaseCompar
 
     private async ValueTask<OperationAnswer> RunAsync(DatabaseName? only, OperationCall call, CancellationToken cancellation)
     {
+        // An empty result would pass for a successful check.
+        if (IsJoining() && comparison.All.All(database => database.Engine.Catalog.Tables.Count == 0))
+            throw new OperationError(503, "This node is still joining the cluster and has no tables to compare: try again once it is ready");
         var verdicts = await comparison.RunAsync(Chosen(only), inStep: false, cancellation).ConfigureAwait(false);
         return new OperationAnswer(200, writer => Write(writer, verdicts));
     }
