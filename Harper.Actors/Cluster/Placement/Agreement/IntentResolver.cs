@@ -20,7 +20,8 @@ internal sealed partial class IntentResolver(ILeadership lead, LeaderLocks locks
 
     private readonly ConcurrentDictionary<DatabaseName, bool> _running = new();
 
-    public static bool Concerns(Proposal proposal, Verdict verdict) => proposal.ChangesSchema || verdict.Result is CommitResult.Rejected { BlockedBy: not null };
+    public static bool Concerns(Proposal proposal, Verdict verdict) =>
+        proposal.ChangesSchema || verdict.Result is CommitResult.Rejected { BlockedBy: not null };
 
     /// <summary>Starts the resolution after a commit, and lets a blocked write wait for a while. A SQL session waits by itself.</summary>
     public async Task<Verdict> FollowAsync(
