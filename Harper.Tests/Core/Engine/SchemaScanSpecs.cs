@@ -76,7 +76,7 @@ public sealed class SchemaScanSpecs : IDisposable
     {
         for (var attempts = 1; ; attempts++)
         {
-            Assert.InRange(attempts, 1, 8);
+            Assert.InRange(attempts, 1, 30);
             Assert.IsType<CommitResult.Written>(Decide([Declaring.Put("other", $"{attempts}")]));
             if (Decide(writes) is var result && !IndexNotReady.Is(result)) return result;
         }

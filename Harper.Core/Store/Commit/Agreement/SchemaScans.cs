@@ -11,7 +11,7 @@ namespace Harper.Core.Commit;
 /// </summary>
 internal sealed class SchemaScans
 {
-    private const int MaxPaused = 16, MaxRestarts = 10, SliceCost = 400_000;
+    private const int MaxPaused = 16, MaxRestarts = 10, SliceCost = 100_000;
     private const double AbandonedMs = 60_000;
 
     /// <summary>What validating a row costs, in the measure of <see cref="SliceCost"/>.</summary>
@@ -34,7 +34,9 @@ internal sealed class SchemaScans
         var (hash, paused) = (HashOf(request), group.State.PausedScans);
         var scans = paused.Find(one => one._requestHash == hash) ?? new SchemaScans(hash);
         paused.RemoveAll(one => one == scans || one._stamp.Version < stamp.Version - AbandonedMs);
-        (scans._stamp, scans._budget, scans._isPaused) = (stamp, SliceCost, false);
+
+        // Each attempt validates the request's own writes again, which must not outweigh the slice.
+        (scans._stamp, scans._budget, scans._isPaused) = (stamp, SliceCost + (RowCost * request.Writes.Length), false);
         if (scans._read.Any(read => read.Key.IsDropped || scans.VersionOf(group, read.Key) != read.Value)) scans.Restart();
 
         // Slices would never finish on a table that is written without pause.
@@ -69,7 +71,7 @@ internal sealed class SchemaScans
             if (_builds.TryGetValue(KeyOf(table, build), out var earlier))
                 (build.NextKey, build.IsComplete) = (earlier.NextKey, earlier.IsComplete);
             _builds[KeyOf(table, build)] = build;
-            while (!build.IsComplete && TrySpend(IndexBuilding.SliceCost / 2)) IndexBuilding.FillSlice(group.State, table, build);
+            while (!build.IsComplete && TrySpend(IndexBuilding.SliceCost)) IndexBuilding.FillSlice(group.State, table, build);
         }
     }
 
