@@ -9,9 +9,10 @@ internal static class GraphQlIndexes
 {
     public static TableSpec AddTo(TableSpec spec, GraphQLObjectTypeDefinition type, List<string> problems)
     {
+        // A field without an expression gets one later, from its application.
         var taken = 0;
         foreach (var derived in spec.Derived.Items)
-            if (derived is { Indexed: true, Relationship: null } && IsPossible([derived.Name], taken)) taken++;
+            if (derived is { Indexed: true, Expression: not null } && IsPossible([derived.Name], taken)) taken++;
         List<ImmutableArray<string>> indexes = [];
         foreach (var directive in type.Directives?.Items.Where(directive => directive.Name.StringValue == "index") ?? [])
         {
