@@ -134,7 +134,7 @@ public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
-    public async Task A_rename_should_not_give_a_role_access_to_other_rows()
+    public async Task A_rename_should_warn_if_it_gives_a_role_access_to_other_rows()
     {
         (await FilledAsync("salary", 1)).Dispose();
         using var probe = await FilledAsync("notice", 2);
@@ -142,13 +142,15 @@ public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
         var read = new { read = true, insert = false, update = false, delete = false, attribute_permissions = Array.Empty<object>() };
         await voters.Nodes[0].CallAsync(new { operation = "add_role", role = "staff", permission = new { data = new { tables = new { notice = read } } } });
 
-        Assert.EndsWith("error 55000; ready I", await probe.AskAsync(swap), StringComparison.Ordinal);
+        await SucceedAsync(probe, $"BEGIN; {swap}; ROLLBACK");
+        Assert.Contains("gives role \"staff\" more access", Assert.Single(probe.Notices), StringComparison.Ordinal);
         await SucceedAsync(probe, "CREATE TABLE notice_new AS TABLE notice; DROP TABLE notice; ALTER TABLE notice_new RENAME TO notice");
 
         var tables = new { notice = read, salary = read };
         await voters.Nodes[0].CallAsync(new { operation = "alter_role", id = "staff", permission = new { data = new { tables } } });
         await SucceedAsync(probe, swap);
         Assert.Equal("1", await probe.RowsAsync("SELECT count(*) FROM notice"));
+        Assert.Single(probe.Notices);
     }
 
     [Fact]

@@ -63,7 +63,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering);
             edit(draft);
             ExportConflicts.Warn(draft);
-            RefuseWiderGrants(database, draft);
+            WarnOfWiderGrants(database, draft);
             RenameInPlace(database, draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
             var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
@@ -176,8 +176,8 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>In PostgreSQL privileges move with a table, so nobody expects a rename to expose its rows.</summary>
-    private void RefuseWiderGrants(IDatabaseHandle database, SchemaDraft draft)
+    /// <summary>In PostgreSQL privileges move with a table, but here they stay with its name, and existing migrations rely on that.</summary>
+    private void WarnOfWiderGrants(IDatabaseHandle database, SchemaDraft draft)
     {
         var changes = _transaction.Pending.Schema?.Changes ?? PendingSchema.None;
         foreach (var (to, current) in draft.OldNames)
@@ -186,8 +186,8 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             foreach (var (name, role) in session.Parts.Roles())
             {
                 if (!RenamedGrants.WouldGrow(role, database.Name, new TableName(from), new TableName(to))) continue;
-                throw PgError.Of("55000", $"renaming \"{from}\" to \"{to}\" would give role \"{name}\" more access to its rows: "
-                    + $"first use alter_role to grant the same permissions on \"{from}\", or to remove those on \"{to}\"");
+                draft.Notices.Add(("01000", $"renaming \"{from}\" to \"{to}\" gives role \"{name}\" more access to its rows: "
+                    + "permissions stay with a table's name, and alter_role changes them"));
             }
         }
     }
