@@ -147,12 +147,19 @@ internal static class SchemaFollowing
     {
         var (state, life, spec) = (group.State, declared.Life, DeclaredTables.SpecOf(declared));
         var earlier = state.Tables.GetValueOrDefault(name)?.Definition;
-        if (earlier is { Declaration: null }) Displace(group, state.Tables[name], life.Began);
-        else if (earlier is not null || life.Renames is not null) End(group, name, Math.BitDecrement(Math.Max(life.Began, life.RenamedAt)));
+        if (earlier is { Declaration: null })
+        {
+            if (!EarlyRows.TryAdopt(group, state.Tables[name], declared)) Displace(group, state.Tables[name], life.Began);
+        }
+        else if (earlier is not null || life.Renames is not null)
+        {
+            End(group, name, Math.BitDecrement(Math.Max(life.Began, life.RenamedAt)));
+        }
+
         var hadName = state.Dropped.ContainsKey(name);
         var table = life.Stage is { } stage && state.Tables.TryGetValue(new TableName(stage), out var staged)
             ? staged
-            : TableChanges.Create(group, spec, declared: true);
+            : state.Tables.GetValueOrDefault(name) ?? TableChanges.Create(group, spec, declared: true);
 
         // Other threads name the entries of the log by the definition, so the stage gets its name and its life in one step.
         if (table.Name != name) Rename(group, table, table.Definition with { Name = name, Declaration = table.Definition.Declaration! with { Life = life } });

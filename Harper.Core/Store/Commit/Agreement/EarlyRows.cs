@@ -1,0 +1,45 @@
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Keeps rows that arrive before the declaration of their eventually consistent table (rule 54). A node that has a declaration only from a copy can write
+/// to the table before its log has that declaration. Its peers then store the rows in a table that they create implicitly.
+/// </summary>
+internal static class EarlyRows
+{
+    /// <summary>Prepares an implicitly created table to become the declared one. It keeps its id, so the log still has its changes for other peers.</summary>
+    /// <returns>False if it is a different table with the same name.</returns>
+    public static bool TryAdopt(CommitGroup group, TableState table, TableDeclaration declared)
+    {
+        var isPlain = declared.Placement == TablePlacement.Ordinary && declared.Life is { Stage: null, Renames: null };
+        if (!isPlain || !IsImplicit(table.Definition) || HasRowBefore(group, table, declared.Life.Began)) return false;
+
+        // The declaration adds the other columns, and builds its own indexes.
+        var key = table.Definition.Find(table.Definition.PrimaryKey)! with { Name = declared.Key };
+        var withOnlyKey = table.Definition with { PrimaryKey = key.Name, Attributes = [key] };
+        AttributeRenames.Revise(group, table, withOnlyKey, table.Stored.LastAttributeId);
+        TableChanges.Become(group, table, table.Stored with { Declared = true });
+        return true;
+    }
+
+    /// <summary>Tables of Harper and of version 0.1.0 have no creation time either, but they have a schema or timestamps.</summary>
+    private static bool IsImplicit(TableDefinition table) =>
+        table is { Born: 0, SchemaDefined: false, PrimaryKey: "id", Residency: null } && table.Find("__createdtime__") is null;
+
+    private static bool HasRowBefore(CommitGroup group, TableState table, double version)
+    {
+        if (group.Touched.Any(row => row.Table == table && row.Current?.Latest.Version < version)) return true;
+        var prefix = StoreKeys.Table(table.Id);
+        using var rows = group.State.Store.Cursor(Family.Rows);
+        for (rows.Seek(prefix); rows.Valid && rows.Key.StartsWith(prefix); rows.Next())
+        {
+            if (RowCodec.ReadIfWhole(rows.Value.ToArray(), table.Shapes) is not { } row || row.Latest.Version < version) return true;
+        }
+
+        return false;
+    }
+}

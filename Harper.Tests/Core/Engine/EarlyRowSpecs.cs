@@ -1,0 +1,61 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Core.Engine;
+
+/// <summary>Rows of an eventually consistent table that reach a node before the table's declaration (rule 54).</summary>
+public sealed class EarlyRowSpecs : IDisposable
+{
+    private static readonly TableName Notes = new("notes");
+
+    private readonly TestDatabase _leader = new(withTable: false), _peer = new(withTable: false);
+
+    [Fact]
+    public void The_declared_table_should_keep_and_index_them()
+    {
+        ReceiveRowBeforeDeclaration(writtenAfterMs: 10);
+
+        using var view = _peer.Reopen().OpenView(_peer.Now);
+        var table = Assert.Single(view.Catalog.Tables.Values);
+        Assert.Equal("code", table.PrimaryKey);
+        Assert.Equal(["code", "n"], table.Attributes.Select(attribute => attribute.Name));
+        Assert.Equal(["code=a n=1"], Declaring.Rows(view, table));
+        Assert.Equal(["code=a n=1"], Declaring.Rows(view, table, table.Find("n")));
+    }
+
+    [Fact]
+    public void Rows_that_predate_the_table_should_stay_out_of_it()
+    {
+        ReceiveRowBeforeDeclaration(writtenAfterMs: -10);
+
+        using var view = _peer.Reopen().OpenView(_peer.Now);
+        Assert.Empty(Declaring.Rows(view, view.Catalog.Find(Notes)!));
+        Assert.Single(DisplacedTables.Alarms(view.Catalog));
+    }
+
+    public void Dispose()
+    {
+        _leader.Dispose();
+        _peer.Dispose();
+    }
+
+    private void ReceiveRowBeforeDeclaration(int writtenAfterMs)
+    {
+        _leader.Now = _peer.Now = 1_800_000_000_000;
+        var table = new TableDeclaration("notes") { Indexes = [new("notes_pkey", IndexRole.PrimaryKey, [new IndexPart("code")])] }
+            .WithColumn(new("code", new ColumnType(TypeFamily.Text)) { IsRequired = true })
+            .WithColumn(new("n", new ColumnType(TypeFamily.Integer)));
+        table = Declaring.Indexed(table, "n") with { Placement = TablePlacement.Ordinary };
+        var declaring = new Declaring(Guid.NewGuid());
+        declaring.Decide(_leader.Engine, _leader.Commit, _leader.Now, Declaring.Changing(_leader.Engine.Catalog, schema => schema.With(table)).Writes);
+
+        var row = new Change(Notes, KeyCodec.FromText("a"), ChangeKind.Put, Records.Record([("code", "a"), ("n", 1)]));
+        _peer.Commit<CommitResult.Applied>(TestDatabase.Remote(new NodeName("writer"), declaring.Last.Version + writtenAfterMs, 0, row));
+        foreach (var request in declaring.Decision!.CommitsFor(_peer.Engine.Catalog, 0)!) _peer.Commit<CommitResult.Applied>(request);
+    }
+}
