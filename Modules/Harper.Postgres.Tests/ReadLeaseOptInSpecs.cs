@@ -54,6 +54,24 @@ public sealed class ReadLeaseOptInSpecs(Regions regions) : IClassFixture<Regions
     }
 
     [Fact]
+    public async Task A_repeated_opt_in_should_check_every_node_again()
+    {
+        var (leader, away, _) = await regions.RolesAsync();
+        using var probe = await LogInAsync(leader.Address);
+        await RunAsync(probe, $"CREATE TABLE {_table} (id int PRIMARY KEY) WITH (read_leases = true)");
+        var repeat = $"ALTER TABLE {_table} SET (read_leases = true)";
+        Assert.Null(await ErrorOfAsync(probe, repeat));
+
+        regions.Nodes.CutOff(away);
+        var refusal = await ErrorOfAsync(probe, repeat);
+        regions.Nodes.MendAll();
+        await regions.Nodes.UntilInStepAsync();
+        await regions.RolesAsync();
+
+        Assert.Contains(away.Address, refusal);
+    }
+
+    [Fact]
     public async Task An_opt_in_should_name_the_nodes_that_keep_their_own_setting()
     {
         var (leader, follower, _) = await regions.RolesAsync();

@@ -47,6 +47,8 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             return _statement.Tag;
         }
 
+        if (_statement is Alter alter && alter.Steps.Exists(TableOptions.TurnsOnReadLeases))
+            await session.Parts.Data.Writes.Agreed!.LeaseOptIn.ReconfirmAsync(database, _cancellation).ConfigureAwait(false);
         return await ChangeAsync(database, draft => Definitions.Apply(draft, _statement), _cancellation).ConfigureAwait(false);
     }
 

@@ -28,12 +28,7 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
 
     /// <summary>Called before the setting is stored.</summary>
     /// <exception cref="OperationError">400: a member is down, or has no read leases.</exception>
-    public async Task RequireAllNodesAsync(CancellationToken cancellation)
-    {
-        if (await AskAllAsync(new { Operation }, cancellation).ConfigureAwait(false) is not { } failures) return;
-        throw OperationError.Bad($"Nothing was changed, because read leases must be turned on at every node, and cannot be at {failures}. "
-            + "Start, upgrade or remove each of these nodes first");
-    }
+    public Task RequireAllNodesAsync(CancellationToken cancellation) => RequireAllNodesAsync(new { Operation }, cancellation);
 
     /// <summary>Called when this node has the setting.</summary>
     /// <exception cref="OperationError">502. The setting stays.</exception>
@@ -53,6 +48,16 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
             await ConfirmAsync(added.Key, added, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Called before a SQL opt-in, which may be the retry of one that failed after it had stored its setting.</summary>
+    public async Task ReconfirmAsync(IDatabaseHandle database, CancellationToken cancellation)
+    {
+        if (ReadLeaseOption.TablesOf(database.Engine.Catalog).IsEmpty) return;
+
+        // Without a list of tables a peer catches up with the leader, which brings it every setting that SQL has made.
+        var request = new { Operation, Database = database.Name.Value, Tables = Array.Empty<string>() };
+        await RequireAllNodesAsync(request, cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>At a peer. Returns when it serves none of the tables without a lease.</summary>
     public async Task AnswerAsync(DatabaseName name, List<TableName> tables, CancellationToken cancellation)
     {
@@ -67,6 +72,13 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
         bool IsLeased(TableName one) => agreed.Leases.IsLeased(name, one);
 
         bool LacksSetting(TableName one) => database.Engine.Catalog.Find(one) is not null && !IsLeased(one);
+    }
+
+    private async Task RequireAllNodesAsync(object request, CancellationToken cancellation)
+    {
+        if (await AskAllAsync(request, cancellation).ConfigureAwait(false) is not { } failures) return;
+        throw OperationError.Bad($"Nothing was changed, because read leases must be turned on at every node, and cannot be at {failures}. "
+            + "Start, upgrade or remove each of these nodes first");
     }
 
     private async Task CatchUpAsync(IDatabaseHandle database, CancellationToken cancellation)

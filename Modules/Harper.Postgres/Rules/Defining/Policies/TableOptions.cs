@@ -38,6 +38,9 @@ internal static class TableOptions
             ? database with { Placement = With(database.Placement, option.Name[OfDatabase.Length..], option.Value) }
             : throw PgError.NotServed($"ALTER DATABASE SET {SqlText.Short(option.Name)}", "set it in the connection");
 
+    public static bool TurnsOnReadLeases(PgAlteration step) => step is PgAlteration.SetOptions set && set.Options.Exists(option =>
+        option is { Name: ReadLeaseOption.Field or OfDatabase + ReadLeaseOption.Field, Value: { } value } && PgText.Truth(value));
+
     /// <param name="before">Null: the table is new.</param>
     /// <param name="isRewritten">Its rows would have to be written again.</param>
     public static void RefuseWhatCannotHold(DatabaseSchema schema, TableDeclaration? before, TableDeclaration table, bool isRewritten)
