@@ -145,12 +145,13 @@ public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
         await SucceedAsync(probe, $"BEGIN; {swap}; ROLLBACK");
         Assert.Contains("gives role \"staff\" more access", Assert.Single(probe.Notices), StringComparison.Ordinal);
         await SucceedAsync(probe, "CREATE TABLE notice_new AS TABLE notice; DROP TABLE notice; ALTER TABLE notice_new RENAME TO notice");
+        Assert.Empty(probe.Notices);
 
         var tables = new { notice = read, salary = read };
         await voters.Nodes[0].CallAsync(new { operation = "alter_role", id = "staff", permission = new { data = new { tables } } });
         await SucceedAsync(probe, swap);
+        Assert.Empty(probe.Notices);
         Assert.Equal("1", await probe.RowsAsync("SELECT count(*) FROM notice"));
-        Assert.Single(probe.Notices);
     }
 
     [Fact]
