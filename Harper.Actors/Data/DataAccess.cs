@@ -55,6 +55,8 @@ public sealed class DataAccess(
 
     internal bool AllKnowOnlineSchemas => spread?.Peers.AllKnowOnlineSchemas() ?? true;
 
+    internal bool AllKnowExtendedSchemas => spread?.Peers.AllKnowExtendedSchemas() ?? true;
+
     internal bool CanRenameInPlace(DatabaseName database) => spread?.Peers.CanRenameInPlace(database) ?? true;
 
     /// <inheritdoc cref="PublicRole"/>

@@ -83,6 +83,9 @@ public static class WireCapabilities
     /// <summary>The node knows the declarations of online schema changes (ADR 43).</summary>
     internal const string OnlineSchemas = "schemas-2";
 
+    /// <summary>The node knows functions, triggers and the other declarations of storage format 15 (ADR 53).</summary>
+    internal const string ExtendedSchemas = "schemas-3";
+
     /// <summary>The node renames a table without a rewrite (ADR 47).</summary>
     internal const string TableRenames = "table-renames-1";
 
@@ -101,7 +104,7 @@ public static class WireCapabilities
         Snapshots,
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
         TypedPushdown,
-        Schemas, PersonRoles, ReplicaRole, OnlineSchemas,
+        Schemas, PersonRoles, ReplicaRole, OnlineSchemas, ExtendedSchemas,
         WriteIntents, TableRenames, ReadLeases,
     ];
 }

@@ -81,6 +81,7 @@ internal sealed class GroupSealing
 
     private static void RaiseFormatOfTables(CommitGroup group)
     {
+        if (group.State.Schema.HasExtendedFeatures) RaiseFormat(group, MetaKeys.ExtendedSchemaFormat);
         foreach (var table in group.ChangedTables)
         {
             RaiseFormat(group, table.Rules.FormatOf(table.Definition));

@@ -71,6 +71,8 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
             if (rows.FeatureNeedingUpgrade is { } feature && !session.Parts.Data.AllKnowOnlineSchemas)
                 throw PgError.NotServed($"{feature} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
+            if (rows.FirstExtendedFeature is { } extended && !session.Parts.Data.AllKnowExtendedSchemas)
+                throw PgError.NotServed($"{extended} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             if (rows.Names.Any()) _transaction.Pending.AdmitDefinition(database.Name);
             if (await LockAsync(database.Name, rows, cancellation).ConfigureAwait(false)) continue;
             if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, cancellation).ApplyAsync(rows).ConfigureAwait(false);

@@ -99,6 +99,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             SkipsMessages = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Messages),
             LacksSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Schemas),
             LacksTableRenames = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.TableRenames),
+            LacksExtendedSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.ExtendedSchemas),
             LacksOnlineSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.OnlineSchemas),
         };
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));

@@ -27,7 +27,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), MeetingPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<NodeName, long> _firstAsked = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _renaming = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _renaming = new(), _extended = new();
     private readonly ConcurrentDictionary<NodeName, bool> _evaluatesTyped = new();
     private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new(), _draining = new(), _writing = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
@@ -62,6 +62,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _older[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Schemas) == false;
         _lacksReplicaRole[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.ReplicaRole) == false;
         _online[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.OnlineSchemas) != false;
+        _extended[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.ExtendedSchemas) != false;
         _intents[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.WriteIntents) != false;
         _renaming[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.TableRenames) == true;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
@@ -94,6 +95,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <inheritdoc cref="AllKnowOnlineSchemas"/>
     internal bool AllKnowWriteIntents() => view.Current.Plan.Peers.Keys.All(peer => _intents.GetValueOrDefault(peer));
+
+    /// <inheritdoc cref="AllKnowOnlineSchemas"/>
+    internal bool AllKnowExtendedSchemas() => view.Current.Plan.Peers.Keys.All(peer => _extended.GetValueOrDefault(peer));
 
     /// <summary>Filters go by the names of tables, so only a rewrite gives a member with a filter the right rows under a new name.</summary>
     internal bool CanRenameInPlace(DatabaseName database)

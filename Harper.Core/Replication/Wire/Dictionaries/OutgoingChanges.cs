@@ -184,10 +184,12 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
 
     internal bool LacksOnlineSchemas { get; init; }
 
+    internal bool LacksExtendedSchemas { get; init; }
+
     internal bool LacksTableRenames { get; init; }
 
     internal bool WouldMisread(DatabaseCatalog declared) => (LacksSchemas && declared.Hidden.Count > 0) || (LacksOnlineSchemas && declared.HasOnlineChanges)
-        || (LacksTableRenames && declared.HasRenamedTables);
+        || (LacksTableRenames && declared.HasRenamedTables) || (LacksExtendedSchemas && declared.Schema.HasExtendedFeatures);
 
     /// <summary>A message was left out for that reason. Any thread may read this.</summary>
     internal bool HasSkippedMessages { get; private set; }

@@ -101,8 +101,11 @@ internal static class MetaKeys
     /// <summary>The format of a database in which a table was renamed in place. Earlier versions would send its log under the wrong name.</summary>
     public const byte RenamedTableFormat = 14;
 
+    /// <summary>The format of a database that has had a function, a trigger or another object of ADR 53. Earlier versions would ignore it.</summary>
+    public const byte ExtendedSchemaFormat = 15;
+
     /// <summary>The highest format that this version opens.</summary>
-    public const byte LatestFormat = RenamedTableFormat;
+    public const byte LatestFormat = ExtendedSchemaFormat;
 
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {

@@ -30,6 +30,11 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public bool HasOnlineChanges => !Index.Find(SchemaIndex.By.OnlineChanges, "").IsEmpty;
 
+    /// <inheritdoc cref="Declaration.ExtendedFeature"/>
+    public bool HasExtendedFeatures => !Index.Find(SchemaIndex.By.Extended, "").IsEmpty;
+
+    public IEnumerable<RoutineDeclaration> Routines => All<RoutineDeclaration>();
+
     private SchemaIndex Index { get; init; } = SchemaIndex.Empty;
 
     /// <summary>The latest edits, by which a schema is compared with one that it was derived from.</summary>
@@ -54,6 +59,12 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     public EnumDeclaration? Enum(string name) => Declared.GetValueOrDefault($"enum/{name}") as EnumDeclaration;
 
     public ViewDeclaration? View(string name) => Declared.GetValueOrDefault($"view/{name}") as ViewDeclaration;
+
+    public RoutineDeclaration? Routine(string id) => Declared.GetValueOrDefault($"routine/{id}") as RoutineDeclaration;
+
+    public IEnumerable<RoutineDeclaration> Overloads(string name) => Find<RoutineDeclaration>(SchemaIndex.By.RoutineName, name);
+
+    public IEnumerable<Declaration> UsersOfRoutine(string id) => Find<Declaration>(SchemaIndex.By.RoutineUser, id);
 
     public DatabaseDeclaration? InnerSchema(string prefix) => Declared.GetValueOrDefault($"schema/{prefix}") as DatabaseDeclaration;
 
@@ -150,6 +161,7 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     {
         TableDeclaration => ChildrenOf(declaration.Name),
         SequenceDeclaration => TablesDrawingFrom(declaration.Name),
+        RoutineDeclaration routine => UsersOfRoutine(routine.Id).OfType<TableDeclaration>(),
         EnumDeclaration => TablesWithEnum(declaration.Name),
         _ => [],
     };
@@ -160,6 +172,9 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
         let unique = Table(key.Table)?.Indexes.Where(index => index.IsUnique) ?? []
         where !unique.Any(index => index.Parts.Select(part => part.Column!).ToHashSet().SetEquals(key.ParentColumns))
         select $"the key of '{key.Table}' to which '{key.Name}' refers").Concat(
+        from table in tables
+        where table.RequiredRoutines.Any(id => Routine(id) is null)
+        select $"a function that '{table.Name}' uses").Concat(
         from table in tables
         from column in table.Columns
         where column.Sequence is not null && Sequence(column.Sequence) is null

@@ -13,6 +13,7 @@ namespace Harper.Core.Schema;
 [JsonDerivedType(typeof(EnumDeclaration), "enum")]
 [JsonDerivedType(typeof(ViewDeclaration), "view")]
 [JsonDerivedType(typeof(DatabaseDeclaration), "database")]
+[JsonDerivedType(typeof(RoutineDeclaration), "routine")]
 internal abstract record Declaration(string Name)
 {
     private static readonly JsonSerializerOptions Stored = new()
@@ -25,6 +26,12 @@ internal abstract record Declaration(string Name)
 
     /// <summary>The key of its row, such as <c>table/users</c>.</summary>
     internal abstract string RowKey { get; }
+
+    /// <summary>Names what the declaration uses that needs storage format 15 on every member, such as "a trigger" (ADR 53).</summary>
+    internal virtual string? ExtendedFeature => null;
+
+    /// <summary>The ids of the routines that must exist as long as the declaration does.</summary>
+    internal virtual IEnumerable<string> RequiredRoutines => [];
 
     /// <exception cref="InvalidDataException">The text is no declaration that this version knows.</exception>
     public static Declaration Parse(string text)

@@ -9,7 +9,7 @@ internal sealed class SchemaIndex(ImmutableDictionary<SchemaIndex.Term, Immutabl
 
     private static readonly ImmutableSortedSet<string> None = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    public enum By { Parent, PartName, Sequence, NextvalDefault, EnumType, Owner, SequenceId, Kind, OnlineChanges }
+    public enum By { Parent, PartName, Sequence, NextvalDefault, EnumType, Owner, SequenceId, Kind, OnlineChanges, Extended, RoutineName, RoutineUser }
 
     public static string LastPartOf(string name) => name[(name.LastIndexOf('.') + 1)..];
 
@@ -24,8 +24,18 @@ internal sealed class SchemaIndex(ImmutableDictionary<SchemaIndex.Term, Immutabl
         return new SchemaIndex(next.ToImmutable());
     }
 
-    private static List<Term> TermsOf(Declaration? declaration) => declaration switch
+    private static List<Term> TermsOf(Declaration? declaration)
     {
+        var terms = TermsOfKind(declaration);
+        if (declaration?.ExtendedFeature is not null) terms.Add(new(By.Extended, ""));
+        if (declaration is not (null or TableDeclaration { StagedAs: not null }))
+            terms.AddRange(declaration.RequiredRoutines.Select(id => new Term(By.RoutineUser, id)));
+        return terms;
+    }
+
+    private static List<Term> TermsOfKind(Declaration? declaration) => declaration switch
+    {
+        RoutineDeclaration => [new(By.Kind, nameof(RoutineDeclaration)), new(By.RoutineName, declaration.Name)],
         null or TableDeclaration { StagedAs: not null } => [],
         TableDeclaration table => [.. TermsOfTable(table)],
         SequenceDeclaration sequence =>

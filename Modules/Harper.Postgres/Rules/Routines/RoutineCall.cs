@@ -1,0 +1,42 @@
+using Harper.Core.Schema;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>A routine with the types of one call site, in which polymorphic types are resolved.</summary>
+/// <param name="Types">One for each of the declaration's parameters, including output parameters.</param>
+/// <param name="Result">
+/// Of one row. Several output parameters, or any of a procedure, make a record. A trigger function returns the row type of its table.
+/// </param>
+internal sealed record BoundRoutine(string Database, RoutineDeclaration Declaration, PgType[] Types, PgType Result);
+
+/// <summary>One call of a routine. A composite value is an array of its fields.</summary>
+/// <param name="Arguments">One for each of <see cref="BoundRoutine.Types"/>, and null for output parameters.</param>
+/// <param name="Context">Has the settings and the catalog as they are when the call begins.</param>
+internal sealed record RoutineCall(BoundRoutine Routine, object?[] Arguments, PgContext Context, CancellationToken Cancellation)
+{
+    public RoutineDeclaration Declaration => Routine.Declaration;
+
+    /// <summary>Takes each value of a set-returning function, and accounts for its memory.</summary>
+    public Action<object?>? ReturnNext { get; init; }
+
+    public TriggerData? Trigger { get; init; }
+
+    /// <summary>The procedure may commit and roll back.</summary>
+    public bool MayEndTransaction { get; init; }
+}
+
+/// <summary>What a trigger function sees as NEW, OLD and the TG_ variables.</summary>
+/// <param name="When">BEFORE or AFTER.</param>
+/// <param name="Operation">INSERT, UPDATE, DELETE or TRUNCATE.</param>
+internal sealed record TriggerData(string Name, string When, bool IsForEachRow, string Operation, IReadOnlyList<string> Arguments)
+{
+    public required long TableOid { get; init; }
+
+    public required string TableSchema { get; init; }
+
+    public required string TableName { get; init; }
+
+    public object?[]? New { get; init; }
+
+    public object?[]? Old { get; init; }
+}
