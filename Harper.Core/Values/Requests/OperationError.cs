@@ -48,6 +48,8 @@ public sealed class OperationError(int status, string message) : Exception(messa
 
     internal Violation? Violation { get; init; }
 
+    internal SqlDiagnostics? Diagnostics { get; init; }
+
     /// <summary>The intent table of the large transaction for which the write has to wait.</summary>
     internal Identity.TableName? BlockedBy { get; init; }
 
@@ -62,9 +64,14 @@ public sealed class OperationError(int status, string message) : Exception(messa
     internal OperationError Unwritten() => _case is null && Status is 502 or 503 or 507 ? As(WriteCase.Unavailable) : this;
 
     /// <summary>A copy, because several requests may have been given the same error.</summary>
-    internal OperationError As(WriteCase outcome) => _case == outcome ? this : new(Status, Message)
+    internal OperationError As(WriteCase outcome) => _case == outcome ? this : Copy(outcome, Sql, Diagnostics);
+
+    /// <summary>A copy without a position in the statement.</summary>
+    internal OperationError WithDiagnostics(SqlDiagnostics fields) => Copy(_case, Sql is var (state, _) ? (state, null) : null, fields);
+
+    private OperationError Copy(WriteCase? outcome, (string State, int? At)? sql, SqlDiagnostics? fields) => new(Status, Message)
     {
-        Case = outcome,
+        _case = outcome,
         RetryAfterSeconds = RetryAfterSeconds,
         IsTransient = IsTransient,
         LacksAgreement = LacksAgreement,
@@ -72,7 +79,8 @@ public sealed class OperationError(int status, string message) : Exception(messa
         QuotesNoRecord = QuotesNoRecord,
         Kind = Kind,
         Details = Details,
-        Sql = Sql,
+        Sql = sql,
+        Diagnostics = fields,
         Violation = Violation,
         BlockedBy = BlockedBy,
     };

@@ -57,7 +57,7 @@ internal static class NarrowStatements
     /// <summary>The value that a condition requires of a column, if any. This reads the syntax, since binding comes after catching up.</summary>
     private static PgTerm? FixedValueOf(PgTerm condition, string column)
     {
-        if (condition is PgTerm.Operator { Sign: "=", Sides: [PgTerm.Named named, var value] })
+        if (condition is PgTerm.Operator { Sign: "=", Sides: [PgTerm.Named named, var value] } && named is not { Variable: not null, Path.Length: > 1 })
             return named.Path[^1].Value == column && IsFixed(value) ? value : null;
         foreach (var side in condition is PgTerm.Operator { Sign: "and" } all ? all.Sides : [])
             if (FixedValueOf(side, column) is { } found) return found;

@@ -136,6 +136,7 @@ internal sealed class ReadSpanFinder(PgTable table, Func<int, (object? Value, Pg
 
     private Comparison? Compared(PgTerm.Named named, string sign, IEnumerable<(object? Value, PgType Type)> operands)
     {
+        if (named is { Variable: not null, Path.Length: > 1 }) return null;
         if (table.Find(named.Path[^1].Value) is not { } column) return null;
         var values = operands.Select(operand => Stored(operand, column.Type)).ToList();
         return values.Contains(null) ? null : new Comparison(column, sign, [.. values.OfType<object>()]);

@@ -21,7 +21,8 @@ internal sealed class OutputTerms(PgScope scope, List<PgOutput> outputs)
         }
 
         // GROUP BY prefers a column of a table to one of the answer.
-        if (term is not PgTerm.Named { Path: [var name] } || name.Among(outputs, output => output.Name) is not [var first, ..] named
+        var path = (term as PgTerm.Named)?.Path ?? (term as PgTerm.Parameter)?.Path;
+        if (path is not [var name] || name.Among(outputs, output => output.Name) is not [var first, ..] named
             || ((clause == "GROUP BY" || first.Name != name.Value) && name.Among(scope.Names.Columns, column => column.Name).Count > 0))
             return scope.Lower(term);
         return named.TrueForAll(other => other.Value.IsSameAs(first.Value)) ? first.Value

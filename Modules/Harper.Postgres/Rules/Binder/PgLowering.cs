@@ -76,7 +76,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         if (unproven is not null) await context.Host.Node.JudgeAsync(unproven).ConfigureAwait(false);
         var run = NewRun(statement is PgStatement.Explain { IsAnalyzed: true } ? new StepNotes() : null);
         run.Hold(statement.Bytes);
-        var lowering = new PgLowering(context, run, types, values) { OnlySets = SetsAlone(statement) };
+        var lowering = new PgLowering(context, run, types, values) { OnlySets = SetsAlone(statement), _source = statement };
         if (values is not null && relations.Exists(one => one.Relation is CatalogTable) && context.Catalog.HasTwoNames)
             lowering.Naming = new SchemaNaming(lowering, readsStored: relations.Exists(one => one.Relation is PgTable));
         return lowering;

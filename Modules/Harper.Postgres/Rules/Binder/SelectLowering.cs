@@ -102,7 +102,10 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
 
     private static bool IsFixed(Expression value) => value.Parts().All(part => part is Literal or Placeholder or Call { IsComparison: true });
 
-    private static IEnumerable<PgOutput> AllOf(PgTerm.Star star, PgScope scope) =>
+    private static IEnumerable<PgOutput> AllOf(PgTerm.Star star, PgScope scope) => VariableLowering.RowOf(star, scope) is { } row
+        ? row.Type.Fields.Select((field, index) => new PgOutput(field.Name, row.Field(index))) : ColumnsOf(star, scope);
+
+    private static IEnumerable<PgOutput> ColumnsOf(PgTerm.Star star, PgScope scope) =>
         from column in star.Table is not [] ? scope.ColumnsOf(star.Table, star.At)
             : scope.Names.Tables is not [] ? scope.Names.Columns : throw PgError.Syntax("SELECT * with no tables specified is not valid", star.At)
         where !column.IsHidden && !(star.IsCopied && column.IsGenerated)

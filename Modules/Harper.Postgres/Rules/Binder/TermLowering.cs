@@ -13,6 +13,7 @@ internal sealed class TermLowering(PgScope scope)
     /// <summary>The name of a column that has no alias. A weak one gives way to the type of a cast.</summary>
     public static (string Name, bool IsWeak) NameOf(PgTerm term) => term switch
     {
+        PgTerm.Parameter { Path: [.., var variable] } => (variable.Value, false),
         PgTerm.Named named => (named.Path[^1].Value, false),
         PgTerm.Star { Table: [.., var table] } => (table.Value, false),
         PgTerm.Nested { Kind: SubQueryKind.Value, Query: PgQuery.Values } => ("column1", false),
@@ -30,6 +31,9 @@ internal sealed class TermLowering(PgScope scope)
 
     public Typed Lower(PgTerm term) => term switch
     {
+        PgTerm.Parameter parameter when VariableLowering.IsAmbiguous(parameter, scope) => throw VariableLowering.Ambiguous(parameter),
+        PgTerm.Named { Variable: not null } named when _statement.Variables.Find(named, scope) is { } variable => variable,
+        PgTerm.Star star when VariableLowering.RowOf(star, scope) is { } variable => variable,
         PgTerm.Constant constant => Of(term.At, constant.Value, constant.Type),
         PgTerm.Parameter parameter => _statement.Parameter(term.At, parameter.Number),
         PgTerm.Named named => scope.Find(named.Path, term.At) ?? WholeRow(term.At, (_statement.IsNarrowing ? null : scope.FindTable(named.Path, term.At))

@@ -9,12 +9,26 @@ internal abstract record PgTerm(int At)
 
     public sealed record Constant(int At, object? Value, PgType Type) : PgTerm(At);
 
-    public sealed record Parameter(int At, int Number) : PgTerm(At);
+    public sealed record Parameter(int At, int Number) : PgTerm(At)
+    {
+        /// <summary>The name of the variable that it stands for.</summary>
+        public PgName[]? Path { get; init; }
 
-    public sealed record Named(int At, PgName[] Path) : PgTerm(At);
+        public bool HidesColumns { get; init; }
+    }
+
+    public sealed record Named(int At, PgName[] Path) : PgTerm(At)
+    {
+        /// <summary>What the name means if no column has it.</summary>
+        public PgTerm? Variable { get; init; }
+    }
 
     /// <param name="IsCopied">It leaves out the columns that COPY FROM would not take back.</param>
-    public sealed record Star(int At, PgName[] Table, bool IsCopied = false) : PgTerm(At);
+    public sealed record Star(int At, PgName[] Table, bool IsCopied = false) : PgTerm(At)
+    {
+        /// <summary>The row variable that has the name of the table.</summary>
+        public PgTerm? Variable { get; init; }
+    }
 
     public sealed record Default(int At) : PgTerm(At);
 

@@ -176,7 +176,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         {
             if (!ushort.TryParse(tokens.Take().Value.AsSpan(1), out var number) || number == 0) throw PgError.Of("42P02", "parameters are $1 to $65535", at);
             tokens.Parameters = Math.Max(tokens.Parameters, number);
-            return new Parameter(at, number);
+            return new Parameter(at, tokens.Variables?.Renumber(at, number) ?? number);
         }
 
         if (tokens.Is("(")) return Enclosed() is var values && values is [var only] ? Parenthesized(only) : new Operator(at, "row", values);
@@ -205,7 +205,15 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         var path = tokens.IsAtName ? tokens.Path() : throw tokens.Unexpected();
         if (tokens.Is("(")) return new PgCallParser(tokens, this).Parse(at, path);
         tokens.Mention(at, path[^1]);
-        return tokens.Take(".", "*") ? new Star(at, path) : new Named(at, path);
+        return tokens.Take(".", "*") ? new Star(at, path) { Variable = Variable(at, path, isRow: true) }
+            : Variable(at, path, isRow: false) ?? new Named(at, path);
+    }
+
+    private PgTerm? Variable(int at, PgName[] path, bool isRow)
+    {
+        if (tokens.Variables?.Find(at, path, isRow) is not { } variable) return null;
+        return tokens.Variables.Conflict == VariableConflict.UseColumn ? new Named(at, path) { Variable = variable }
+            : (Parameter)variable with { Path = path, HidesColumns = tokens.Variables.Conflict == VariableConflict.UseVariable };
     }
 
     /// <summary>Its sides are pairs of a condition and a result, and then the result of ELSE.</summary>

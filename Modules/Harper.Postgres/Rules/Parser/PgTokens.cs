@@ -20,6 +20,12 @@ internal sealed class PgTokens
         while (_all[^1].Kind != TokenKind.End);
     }
 
+    /// <summary>For tokens that were cut from a longer text. The last one must be the end.</summary>
+    public PgTokens(string text, List<SqlToken> tokens) => (_text, _all) = (text, tokens);
+
+    /// <summary>Null outside of functions, and in their utility statements.</summary>
+    public IVariableResolver? Variables { get; set; }
+
     public int Place { get; set; }
 
     public SqlToken Current => this[0];

@@ -56,18 +56,23 @@ internal sealed class PgReplies
         if (MinimumLevel() is not ("warning" or "error")) End(Notice('N', "NOTICE", state, message).Byte(0));
     }
 
+    /// <summary>Sends a message of RAISE. INFO is sent whatever the minimum level is.</summary>
+    /// <param name="level">In lower case.</param>
+    public void Report(string level, string state, string message, SqlDiagnostics fields)
+    {
+        if (level == "info" || RankOf(level) >= RankOf(MinimumLevel()))
+            End(Fields(Notice('N', level.ToUpperInvariant(), state, message), fields).Byte(0));
+
+        static int RankOf(string name) => name switch { "log" => 1, "info" or "notice" => 2, "warning" => 3, "error" => 4, _ => 0 };
+    }
+
     /// <param name="text">The statement that the place of the error counts in.</param>
     public void Error(OperationError error, string text, bool isFatal)
     {
         var to = Notice('E', isFatal ? "FATAL" : "ERROR", PgError.StateOf(error), PgError.MessageOf(error));
         if (error.Sql?.At is { } at && at <= text.Length) Text(to, $"P{text[..at].EnumerateRunes().Count() + 1}");
 
-        if (error.Violation is { } broken)
-        {
-            (char, string?)[] fields = [('D', broken.Detail), ('s', broken.Database), ('t', broken.Table), ('c', broken.Column), ('n', broken.Constraint)];
-            foreach (var (letter, value) in fields)
-                if (value is not null) Text(to, letter + value);
-        }
+        Fields(to, PgDiagnostics.Of(error));
 
         // By this routine JDBC and others know that they must prepare the statement again.
         if (error.Kind is { } routine) Text(to, "R" + routine);
@@ -113,6 +118,18 @@ internal sealed class PgReplies
         else if (row is not null)
             End(Line(Begin('d'), row, columns, format, context));
         if (row is null) Bare('c');
+    }
+
+    private static ByteBuilder Fields(ByteBuilder to, SqlDiagnostics fields)
+    {
+        (char, string?)[] all =
+        [
+            ('D', fields.Detail), ('H', fields.Hint), ('W', fields.Context), ('s', fields.Schema), ('t', fields.Table), ('c', fields.Column),
+            ('d', fields.DataType), ('n', fields.Constraint),
+        ];
+        foreach (var (letter, value) in all)
+            if (value is not null) Text(to, letter + value);
+        return to;
     }
 
     private static ByteBuilder Line(ByteBuilder to, object?[] row, PgField[] columns, CopyFormat format, PgContext context)
