@@ -22,7 +22,7 @@ public sealed class TypeCatalogSpecs
     public void Each_type_should_have_one_descriptor_for_columns_and_for_SQL()
     {
         Assert.Equal(Enum.GetValues<TypeFamily>(), TypeDescriptors.All.Select(descriptor => descriptor.Family).Order());
-        Assert.All(TypeDescriptors.All.Where(descriptor => descriptor.Family != TypeFamily.Enum), descriptor =>
+        Assert.All(TypeDescriptors.All.Where(descriptor => descriptor.Entry.Oid != 0), descriptor =>
         {
             var type = PgType.Find(descriptor.Entry.Name)!;
             Assert.Same(descriptor, type.Column!.Descriptor);

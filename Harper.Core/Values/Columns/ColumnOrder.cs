@@ -39,6 +39,7 @@ internal static class ColumnOrder
         if (type.IsRanked && type.Family != TypeFamily.Enum) stored = type.Ranked(stored);
         if (type is { IsRanked: true, IsArray: false }) return stored;
         if (type.Family == TypeFamily.Jsonb) stored = JsonbEquality.KeyOfStored(stored);
+        if (type.Family == TypeFamily.Composite) stored = CompositeDescriptor.KeysOfFields(type, stored);
         var canonical = new ArrayBufferWriter<byte>(stored.Length + 16);
         CanonicalValue.Append(stored, canonical);
         return EncodedValue.Of(Convert.ToBase64String(canonical.WrittenSpan));

@@ -27,10 +27,33 @@ internal sealed record ColumnType(TypeFamily Family)
     /// <summary>Of an enum, in their order.</summary>
     public ImmutableArray<string> Labels { get; init; } = [];
 
+    /// <summary>The stored name of a composite type, or of the table or view whose row type it is.</summary>
+    public string CompositeName { get; init; } = "";
+
+    public ImmutableArray<CompositeField> Fields { get; init; } = [];
+
+    /// <summary>The stored name of a domain. All other properties describe its base type.</summary>
+    public string? Domain { get; init; }
+
+    /// <summary>The domain of an array's elements.</summary>
+    public string? ElementDomain { get; init; }
+
+    public bool HasDomain => (Domain ?? ElementDomain) is not null;
+
+    public bool IsCompositeOrDomain => Family == TypeFamily.Composite || HasDomain;
+
+    /// <summary>The stored name of the domain, enum or composite type that it, or its element, was declared with. Null for a built-in type.</summary>
+    public string? UserTypeName =>
+        Domain ?? ElementDomain ?? Family switch { TypeFamily.Enum => EnumName, TypeFamily.Composite => CompositeName, _ => null };
+
+    public ColumnType Base => HasDomain ? this with { Domain = null, ElementDomain = null } : this;
+
+    public ColumnType Array => this with { IsArray = true, Domain = null, ElementDomain = Domain };
+
     public TypeDescriptor Descriptor => TypeDescriptors.Of(Family);
 
     /// <summary>Itself, or the type of its elements.</summary>
-    public ColumnType Element => IsArray ? this with { IsArray = false } : this;
+    public ColumnType Element => IsArray ? this with { IsArray = false, Domain = ElementDomain, ElementDomain = null } : this;
 
     /// <summary>The type of the attribute that holds its values, or of that attribute's elements.</summary>
     public string PlainType => Descriptor.PlainType(this);
@@ -54,7 +77,8 @@ internal sealed record ColumnType(TypeFamily Family)
     public bool CanBeKey => HasKeyOrder && Family != TypeFamily.Boolean;
 
     /// <summary>All of it as one text, which <see cref="Parse"/> reads.</summary>
-    public string Spelling => (Family == TypeFamily.Enum ? "enum" + new JsonArray([.. Labels.Prepend(EnumName).Select(one => (JsonNode)one)]).ToJsonString()
+    public string Spelling => IsCompositeOrDomain ? UserTypeSpelling.Of(this)
+        : (Family == TypeFamily.Enum ? "enum" + new JsonArray([.. Labels.Prepend(EnumName).Select(one => (JsonNode)one)]).ToJsonString()
         : Family.ToString().ToLowerInvariant() + Modifiers) + Brackets;
 
     public string Modifiers => Size is not { } size ? ""
@@ -65,10 +89,14 @@ internal sealed record ColumnType(TypeFamily Family)
 
     public static ColumnType OfEnum(string name, ImmutableArray<string> labels) => new(TypeFamily.Enum) { EnumName = name, Labels = labels };
 
+    public static ColumnType OfComposite(string name, IEnumerable<CompositeField> fields) =>
+        new(TypeFamily.Composite) { CompositeName = name, Fields = [.. fields] };
+
     /// <summary>Null: the text is no <see cref="Spelling"/> that this version knows.</summary>
     public static ColumnType? Parse(string? spelling) => spelling switch
     {
         null => null,
+        _ when UserTypeSpelling.Matches(spelling) => UserTypeSpelling.Parse(spelling),
         [.. var element, '[', ']'] => ParseElement(element) is { } type ? type with { IsArray = true } : null,
         _ => ParseElement(spelling),
     };
@@ -79,6 +107,7 @@ internal sealed record ColumnType(TypeFamily Family)
         (TypeFamily.SmallInt, TypeFamily.Integer or TypeFamily.BigInt) or (TypeFamily.Integer, TypeFamily.BigInt) => true,
         (TypeFamily.Text or TypeFamily.Varchar, TypeFamily.Text or TypeFamily.Varchar) => Size is null || Size >= former.Size,
         _ when Family != former.Family => false,
+        (_, TypeFamily.Composite) => Fields.SequenceEqual(former.Fields),
         (_, TypeFamily.Enum) => former.Labels.All(Labels.Contains),
         (_, TypeFamily.Numeric) when PlainType != former.PlainType || (Size is not null && Scale != former.Scale) => false,
         _ => Size is null || Size >= former.Size,
@@ -86,12 +115,14 @@ internal sealed record ColumnType(TypeFamily Family)
 
     public bool Equals(ColumnType? other) => other is not null
         && (Family, Size, Scale, IsArray, EnumName) == (other.Family, other.Size, other.Scale, other.IsArray, other.EnumName)
+        && (CompositeName, Domain, ElementDomain) == (other.CompositeName, other.Domain, other.ElementDomain)
+        && Fields.AsSpan().SequenceEqual(other.Fields.AsSpan())
         && Labels.AsSpan().SequenceEqual(other.Labels.AsSpan());
 
-    public override int GetHashCode() => HashCode.Combine(Family, Size, Scale, IsArray, EnumName);
+    public override int GetHashCode() => HashCode.Combine(Family, Size, Scale, IsArray, UserTypeName);
 
     /// <summary>As PostgreSQL names it.</summary>
-    public override string ToString() => Descriptor.NameOf(this) + Brackets;
+    public override string ToString() => Domain ?? ((ElementDomain ?? Descriptor.NameOf(this)) + Brackets);
 
     private static ColumnType? ParseElement(string spelling)
     {

@@ -47,9 +47,9 @@ internal sealed class PgType
     public static readonly PgType Int2Vector = Listed(new(22, "int2vector", null, -1, 'A', PgForm.List) { Element = Int2, First = 0 });
     public static readonly PgType OidVector = Listed(new(30, "oidvector", null, -1, 'A', PgForm.List) { Element = ObjectId, First = 0 });
 
-    /// <summary>Includes the registered types that have no field above. Enums have no entry.</summary>
+    /// <summary>Includes the registered types that have no field above. User-defined types have no entry.</summary>
     private static readonly PgType?[] ByFamily = System.Array.ConvertAll(Enum.GetValues<TypeFamily>(), family =>
-        family == TypeFamily.Enum ? null : Find(TypeDescriptors.Of(family).Entry.Oid) ?? Add(family));
+        family is TypeFamily.Enum or TypeFamily.Composite ? null : Find(TypeDescriptors.Of(family).Entry.Oid) ?? Add(family));
 
     private readonly string _title;
 
@@ -102,6 +102,18 @@ internal sealed class PgType
     /// <summary>The name of a type that the parser does not know, with its schema if that was written; null: the type is known.</summary>
     public string[]? Path { get; private init; }
 
+    /// <summary>The type that expressions have for a domain or an array of one. Any other type is its own base.</summary>
+    public PgType Base { get => field ?? this; private init; }
+
+    /// <summary>It is a domain or an array of one.</summary>
+    public bool HasDomain => Base != this;
+
+    /// <summary>A row type with a name, unlike that of <c>ROW(1, 2)</c>.</summary>
+    public bool IsComposite => Category == 'C';
+
+    /// <summary>The database that defines the type or its element. Null for built-in types and anonymous rows.</summary>
+    public string? Database { get; private init; }
+
     /// <summary>Equal values can have representations that the engine tells apart, so it must compare their <see cref="EqualityKey"/>.</summary>
     public bool HasEqualityKey => this == Jsonb || this == Bpchar || (Element?.HasEqualityKey ?? HasFieldWithKey);
 
@@ -109,7 +121,7 @@ internal sealed class PgType
 
     public bool IsPreferred => this == Text || this == Float8 || this == Timestamptz || this == ObjectId;
 
-    public bool IsInteger => this == Int4 || this == Int8 || this == Int2;
+    public bool IsInteger => this == Int4 || this == Int8 || this == Int2 || (HasDomain && Base.IsInteger);
 
     /// <summary>An oid, also one that is shown as a name.</summary>
     public bool IsOid => Form == PgForm.Whole && !IsInteger;
@@ -131,8 +143,32 @@ internal sealed class PgType
             HasFieldWithKey = fields.Any(one => one.Type.HasEqualityKey),
         }.WithArray(Record.Array.Oid);
 
-    public static PgType EnumOf(ColumnType labels, string title, int oid, int arrayOid) =>
-        new PgType(oid, labels.EnumName, title, 4, 'E', PgForm.Ranked) { Column = labels }.WithArray(arrayOid);
+    public static PgType EnumOf(ColumnType labels, string title, int oid, int arrayOid, string? database = null) =>
+        new PgType(oid, labels.EnumName, title, 4, 'E', PgForm.Ranked) { Column = labels, Database = database }.WithArray(arrayOid);
+
+    public static PgType CompositeOf(
+        ColumnType column, string title, int oid, int arrayOid, string database, (string Name, PgType Type)[] fields) =>
+        new PgType(oid, column.CompositeName, title, -1, 'C', PgForm.Record)
+        {
+            Column = column,
+            Database = database,
+            Fields = fields,
+            HasFieldWithKey = fields.Any(one => one.Type.HasEqualityKey),
+        }.WithArray(arrayOid);
+
+    public static PgType DomainOf(ColumnType column, string title, int oid, int arrayOid, string database, PgType baseType)
+    {
+        var domain = new PgType(oid, column.Domain!, title, baseType.Length, baseType.Category, baseType.Form)
+        {
+            Base = baseType,
+            Column = column,
+            Database = database,
+            Element = baseType.Element,
+            Fields = baseType.Fields,
+            HasFieldWithKey = baseType.HasEqualityKey,
+        };
+        return baseType.ArrayOrNone is null ? domain : domain.WithArray(arrayOid);
+    }
 
     /// <summary>Stands for a type until the catalog is asked for it.</summary>
     public static PgType Named(string[] path) => new PgType(0, path[^1], null, -1, 'X', PgForm.Text) { Path = path }.WithArray(0);
@@ -143,6 +179,7 @@ internal sealed class PgType
     /// <summary>Defines the equality of the type: two values are equal if their keys are.</summary>
     public object? EqualityKey(object? value) => value switch
     {
+        _ when HasDomain => Base.EqualityKey(value),
         string json when this == Jsonb => JsonbEquality.KeyOfText(json),
         string padded when this == Bpchar => padded.TrimEnd(' '),
         object?[] items when HasEqualityKey => items.Select((item, index) => (Element ?? Fields[index].Type).EqualityKey(item)).ToArray(),
@@ -175,7 +212,12 @@ internal sealed class PgType
 
     private PgType WithArray(int oid)
     {
-        ArrayOrNone = new PgType(oid, "_" + Name, _title + "[]", -1, 'A', PgForm.List) { Element = this };
+        ArrayOrNone = new PgType(oid, "_" + Name, _title + "[]", -1, 'A', PgForm.List)
+        {
+            Element = this,
+            Database = Database,
+            Base = HasDomain ? Base.Array : null!,
+        };
         return this;
     }
 }

@@ -30,7 +30,8 @@ internal sealed class ExpressionCodec(ISqlSession? session)
     public static bool IsGuard(Expression part) => part is Call { Function.Accepts: not null, Detail: null, Arguments: [Field] };
 
     /// <summary>A row type has no name, and the text of a type such as regclass comes from the caller's view of the catalog.</summary>
-    public static bool CanWrite(PgType type) => (type.Element ?? type) is { IsBuiltIn: true, IsOid: false } or { Ranking: not null };
+    public static bool CanWrite(PgType type) =>
+        !type.HasDomain && (type.Element ?? type) is { IsBuiltIn: true, IsOid: false } or { Ranking: not null };
 
     public static int Slot(int slot) => slot is >= 0 and < MaxSlots ? slot : throw Malformed();
 

@@ -6,7 +6,7 @@ namespace Harper.Core.Schema;
 internal enum TypeFamily : byte
 {
     Boolean, SmallInt, Integer, BigInt, Real, Double, Numeric, Text, Varchar, Char, Uuid,
-    Date, Time, Timestamp, TimestampTz, Interval, Json, Jsonb, Bytea, Inet, Enum,
+    Date, Time, Timestamp, TimestampTz, Interval, Json, Jsonb, Bytea, Inet, Enum, Composite,
 }
 
 /// <summary>A type's row of <c>pg_type</c>, and how the engine holds its values.</summary>
@@ -21,7 +21,7 @@ internal static class TypeDescriptors
     [
         new BooleanDescriptor(), .. IntegerDescriptor.All, new RealDescriptor(), new DoubleDescriptor(), new NumericDescriptor(),
         .. TextDescriptor.All, new UuidDescriptor(), .. TimeDescriptor.All, new IntervalDescriptor(), new JsonDescriptor(),
-        new JsonbDescriptor(), new ByteaDescriptor(), new InetDescriptor(), new EnumDescriptor(),
+        new JsonbDescriptor(), new ByteaDescriptor(), new InetDescriptor(), new EnumDescriptor(), new CompositeDescriptor(),
     ];
 
     private static readonly TypeDescriptor[] ByFamily = [.. All.OrderBy(descriptor => descriptor.Family)];

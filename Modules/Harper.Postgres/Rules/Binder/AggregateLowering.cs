@@ -84,7 +84,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
             Typed.Of(_at, _statement.Constant(_statement.Convert(separator, Bytea, CastPlace.Explicit), "a separator") ?? "", Bytea)),
         ("array_agg", [var value]) => Collected(value, value.Type.Array, items => items),
         ("json_agg" or "jsonb_agg", [var value]) => AsJson(value, (items, context) =>
-            $"[{string.Join(value.Type.Category is 'P' or 'A' ? ", \n " : ", ", items.Select(item => PgJson.Of(item, value.Type, context)))}]"),
+            $"[{string.Join(value.Type.Category is 'P' or 'C' or 'A' ? ", \n " : ", ", items.Select(item => PgJson.Of(item, value.Type, context)))}]"),
         ("json_object_agg" or "jsonb_object_agg", [_, _]) =>
             AsJson(Apply("json_build_object", values), (items, _) => $"{{ {string.Join(", ", items.Select(item => ((string)item!)[1..^1]))} }}"),
         _ => null,

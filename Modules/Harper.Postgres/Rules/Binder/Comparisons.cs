@@ -20,7 +20,8 @@ internal sealed class Comparisons(PgScope scope)
 
     /// <summary>What the engine sorts in place of a value.</summary>
     public Typed SortKey(Typed value) =>
-        value.Type == PgType.Jsonb ? _statement.Builtin(value.At, PgFunctionCatalog.JsonbSortKey, PgType.Record, [value]) : ArraySortKey(Ordered(value));
+        (value.Type.Element ?? value.Type).Form == PgForm.Record ? RowValues.SortKey(_statement, value)
+        : value.Type == PgType.Jsonb ? _statement.Builtin(value.At, PgFunctionCatalog.JsonbSortKey, PgType.Record, [value]) : ArraySortKey(Ordered(value));
 
     /// <summary>The engine sorts a null element first, and PostgreSQL last. Any other value than an array is its own key.</summary>
     public Typed ArraySortKey(Typed value) => value.Type.Element is null ? value : _statement.Map(
@@ -32,7 +33,7 @@ internal sealed class Comparisons(PgScope scope)
 
     public Typed Compare(int at, string sign, Typed left, Typed right)
     {
-        if (left.Fields is { } ones && right.Fields is { } others) return OfRows(at, sign, ones, others);
+        if (left.IsRowConstructor && right.IsRowConstructor) return OfRows(at, sign, left.Fields!, right.Fields!);
         return _statement.Predicate(scope, [left, right], sides => OfValues(at, sign, sides[0], sides[1]));
     }
 
@@ -86,7 +87,7 @@ internal sealed class Comparisons(PgScope scope)
     {
         if (Array.Exists(sides, side => side.Type.Form == PgForm.Time)) sides = Array.ConvertAll(sides, new LooseValues(_statement).AsTime);
         var given = sides.Select(side => side.Offered).Distinct().ToArray();
-        if (Array.Exists(given, one => one.Form == PgForm.Record)) throw PgError.NotServed("this comparison of rows", at: at);
+        if (Array.Exists(given, one => one.Form == PgForm.Record)) return AlikeRows(at, sign, sides);
         var type = PgCasts.Common(given) is { } common && common != PgType.Json ? common
             : throw PgLowering.Undefined(at, sign == "same" ? "=" : sign, given[0], given[^1]);
         if (type == PgType.Float4 && Array.Exists(given, one => one.Form is PgForm.Whole or PgForm.Numeric)) type = PgType.Float8;
@@ -97,6 +98,13 @@ internal sealed class Comparisons(PgScope scope)
         if (type.HasEqualityKey) return Array.ConvertAll(sides, side => side.EqualityKey());
         if (type != PgType.Numeric) return sides;
         return sides.Select(AsStored).OfType<Typed>().ToArray() is var stored && stored.Length == sides.Length ? stored : _statement.Alike(sides, sign);
+    }
+
+    private Typed[] AlikeRows(int at, string sign, Typed[] sides)
+    {
+        var type = RowValues.ComparisonType(at, sides);
+        var rows = sides.Select(side => RowValues.HasSameFields(side.Type, type) ? side : _statement.Convert(side, type));
+        return [.. rows.Select(row => sign is "=" or "<>" or "same" ? row.EqualityKey() : SortKey(row))];
     }
 
     private Typed OfRows(int at, string sign, Typed[] ones, Typed[] others)
@@ -112,9 +120,9 @@ internal sealed class Comparisons(PgScope scope)
     private Typed AnyRow(int at, string sign, Typed value, PgQuery query)
     {
         var (queries, values) = (new QueryLowering(scope), (value.Fields ?? [value]).ToArray());
-        if (!Has(sign) || (sign != "=" && values.Length > 1)) throw PgError.NotServed($"this {sign} with the rows of a SELECT", at: at);
         var rows = queries.Lower(query);
-        if (value.Fields is not null && rows.Columns is [{ Type.Form: PgForm.Record }]) throw PgError.NotServed("this comparison of rows", at: at);
+        if (rows.Columns is [{ Type.Form: PgForm.Record }] && !value.IsRowConstructor) values = [value];
+        if (!Has(sign) || (sign != "=" && values.Length > 1)) throw PgError.NotServed($"this {sign} with the rows of a SELECT", at: at);
         if (rows.Columns.Count != values.Length) throw PgError.Syntax($"subquery has too {(rows.Columns.Count > values.Length ? "many" : "few")} columns", at);
         rows = queries.Changed(rows, (column, place) =>
         {
@@ -138,7 +146,6 @@ internal sealed class Comparisons(PgScope scope)
         }
 
         if (!Has(sign)) return _statement.Constant(list, $"{sign} with an array") is null ? Of(at, null, PgType.Bool) : Of(at, false, PgType.Bool);
-        if (element.Form == PgForm.Record) throw PgError.NotServed("comparing a row with an array of rows", "use IN", at);
         var type = PgCasts.Common([value.Offered, element]) ?? throw PgLowering.Undefined(at, sign, value.Type, element);
         (value, list) = (_statement.Convert(value, type, CastPlace.Explicit), _statement.Convert(list, type.Array));
         if (sign is not ("=" or "<>") || type != PgType.Jsonb) value = Ordered(value);

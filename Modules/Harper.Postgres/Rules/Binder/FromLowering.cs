@@ -122,7 +122,7 @@ internal sealed class FromLowering(PgScope outer)
         {
             var query = found is PgView view ? new ViewLowering(_statement, view.Home.Database, view.Declared).Lower() : RowOf((PgSequence)found, written.At);
             query = DeferredColumns.Apply(query, _statement);
-            var names = PgNamespace.Of(written, found.Name, query.ColumnsAs(alias), found.Schema);
+            var names = PgNamespace.Of(written, found.Name, query.ColumnsAs(alias).Select(column => column with { Source = found }), found.Schema);
             return new Joined([Lowered.SourceOf(new Derived(query.Query), alias)], names);
         }
 

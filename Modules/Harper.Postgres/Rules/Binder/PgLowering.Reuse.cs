@@ -28,9 +28,9 @@ internal sealed partial class PgLowering
     /// <summary>The queries behind the sources that FOR UPDATE adds, by their aliases.</summary>
     public Dictionary<string, (SelectStatement Query, RowLocking Locking)> Locked => field ??= [];
 
-    /// <summary>An enum may have gained labels since a statement was prepared.</summary>
+    /// <summary>A user-defined type may have been altered since a statement was prepared.</summary>
     public static PgType CurrentType(PgType type, PgContext context) =>
-        (type.Element ?? type).Category == 'E' ? context.Catalog.TypeOf(type.Oid) ?? type : type;
+        type.Database is null ? type : context.Catalog.Current(type);
 
     /// <summary>Starts another execution. The planner gets a new run, since its work on other cores may outlast the last one.</summary>
     public void Attach(PgContext next)

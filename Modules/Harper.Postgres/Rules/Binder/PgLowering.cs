@@ -179,8 +179,13 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     public Typed Convert(Typed value, PgType to, CastPlace place = CastPlace.Implicit) => TryConvert(value, to, place)
         ?? throw PgError.Of(place == CastPlace.Explicit ? "42846" : "42804", $"cannot cast type {value.Type} to {to}", value.At);
 
-    public Typed? TryConvert(Typed value, PgType to, CastPlace place = CastPlace.Implicit) =>
-        value.Type == to ? value : Converted(value, to, place)?.CollatedAs(value);
+    public Typed? TryConvert(Typed value, PgType to, CastPlace place = CastPlace.Implicit)
+    {
+        if (to.HasDomain) return TryConvert(value, to.Base, place) is { } plain ? DomainValues.Cast(this, plain, to, place) : null;
+        if (value.Type == to) return value.Domain is null ? value : value with { Domain = null };
+        if (value.Type.Form == PgForm.Record && to.Form == PgForm.Record) return RowCasts.TryCast(this, value, to, place);
+        return Converted(value, to, place)?.CollatedAs(value);
+    }
 
     private Typed? Converted(Typed value, PgType to, CastPlace place)
     {
@@ -201,7 +206,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     }
 
     public static PgType CommonType(IEnumerable<Typed> values, string clause) => PgCasts.Common(values.Select(value => value.Offered))
-        ?? throw (values.Any(value => value.Type.Form == PgForm.Record) ? PgError.NotServed($"{clause} of rows")
+        ?? throw (values.Any(value => value.Type.Oid == PgType.Record.Oid) ? PgError.NotServed($"{clause} of rows with different fields")
             : PgError.Mismatch($"{clause} types {string.Join(" and ", values.Select(value => value.Type).Distinct())} cannot be matched", values.Last().At));
 
     public Typed[] Alike(Typed[] values, string clause) =>
@@ -287,7 +292,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         else if (Array.TrueForAll(arguments, argument => argument.Value is Literal) && Folded(function, arguments) is [var known])
             return Typed.Of(at, known, result).CollatedAs(arguments);
 
-        var call = new Call(at, function.Id, Array.ConvertAll(arguments, argument => argument.Value)) { Function = function, SqlType = result };
+        var call = new Call(at, function.Id, Array.ConvertAll(arguments, argument => argument.Value)) { Function = function, SqlType = result.Base };
         return new Typed(call, result).CollatedAs(arguments);
     }
 

@@ -19,6 +19,9 @@ internal sealed record ScopeColumn(string Name, Func<int, Typed> Use)
     /// <summary>An outer join may find no row of its table.</summary>
     public bool MayBeMissing { get; init; }
 
+    /// <summary>The table or view whose row type a whole row has.</summary>
+    public PgRelation? Source { get; init; }
+
     /// <summary>Given while the dependencies of a view are collected.</summary>
     public RelationUse? Relation { get; init; }
 }

@@ -16,7 +16,9 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
     public static List<PgOutput> Outputs(List<PgItem> items, PgScope scope)
     {
         var outputs = items.SelectMany(item =>
-            item.Value is PgTerm.Star star ? AllOf(star, scope) : [Named(item, scope.Lower(item.Value))]).Take(MaxColumns + 1).ToList();
+            item.Value is PgTerm.Star star ? AllOf(star, scope)
+            : item.Value is PgTerm.Member { IsStar: true } row ? RowValues.Expand(scope.Statement, scope.Lower(row.Value))
+            : [Named(item, scope.Lower(item.Value))]).Take(MaxColumns + 1).ToList();
         return outputs.Count <= MaxColumns ? outputs : throw PgError.Of("54011", $"target lists can have at most {MaxColumns} entries");
 
         static PgOutput Named(PgItem item, Typed value) => new(item.Alias ?? TermLowering.NameOf(item.Value).Name, value);

@@ -37,6 +37,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
         written, table.Name,
         table.Columns.Select(column => new ScopeColumn(column.Name, at => Use(column, at))
         {
+            Source = table,
             IsHidden = !table.MayRead(column),
             IsGenerated = column.IsGenerated || table.Definition.Declaration?.Find(column.Name)?.Generated is not null,
             FullTextFields = [.. table.FullText.Where(field => field.Sources.Contains(column.Name)).Select(field => field.Name)],
@@ -49,7 +50,8 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
         var stored = new Typed(new Column(at, [Alias], name), column.Type);
         var isBare = column.IsDirect && (column.Guard is null || statement.Guards.Covers(Alias));
         var collation = Collation.Implicit(table.Definition.Declaration?.Find(column.Name)?.Collation);
-        return (isBare ? stored : statement.Read(column, stored)) with { Origin = (table, column), Collation = collation };
+        var domain = column.Attribute.Column is { HasDomain: true } declared ? PgColumnTypes.DeclaredTypeOf(declared, column.Schema) : null;
+        return (isBare ? stored : statement.Read(column, stored)) with { Origin = (table, column), Collation = collation, Domain = domain };
     }
 
     /// <summary>Notes the checks that the SELECT which reads this source must add.</summary>

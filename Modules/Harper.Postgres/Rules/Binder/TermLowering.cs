@@ -40,9 +40,10 @@ internal sealed class TermLowering(PgScope scope)
             ?? throw Missing(named)),
         PgTerm.Star { Table: [_, ..] } star => WholeRow(term.At, scope.ColumnsOf(star.Table, term.At)),
         PgTerm.Cast cast => Cast(cast),
+        PgTerm.Member { IsStar: true } => throw PgError.NotServed("row expansion via \"*\" in this place", at: term.At),
         PgTerm.Member member =>
             scope.Lower(member.Value) is var whole && Array.FindIndex(whole.Type.Fields, field => field.Name == member.Name.Value) is >= 0 and var place
-            ? whole.Field(place) : throw PgError.Of("42703", $"column \"{member.Name}\" not found in data type {whole.Type}", term.At),
+            ? whole.Field(place) : throw RowValues.NoField(whole, member.Name),
         PgTerm.Nested nested => SubSelect(nested),
         PgTerm.Quantified quantified => new Comparisons(scope).Quantified(quantified),
         PgTerm.Operator { Sign: "and" or "or" or "not" } logic when logic.Sign.ToUpperInvariant() is var word =>
@@ -69,15 +70,16 @@ internal sealed class TermLowering(PgScope scope)
     {
         var visible = columns.Where(column => !column.IsHidden);
         var row = Row(at, [.. visible.Select(column => new PgOutput(column.FieldName ?? column.Name, _statement.Again(column.Use(at))))]);
+        row = RowValues.AsWholeRow(row, columns);
         foreach (var column in columns) column.Relation?.WholeRows.Add(at);
         if (!columns.Exists(column => column.MayBeMissing)) return row;
         if (!Array.Exists(row.Fields!, field => field.Origin is { Column.IsRequired: true }))
             throw PgError.NotServed("a whole row without a key beside an outer join", "name its columns", at);
-        return Native(at, "CASE", row.Type, Operator(at, "null", [row]), Of(at, null, row.Type), row) with { Fields = row.Fields };
+        return Native(at, "CASE", row.Type, Operator(at, "null", [row]), Of(at, null, row.Type), row) with { Fields = row.Fields, IsWholeRow = true };
     }
 
     /// <summary>Within a row constructor, <c>t.*</c> is expanded as in a select list.</summary>
-    public IEnumerable<Typed> FieldsOf(PgTerm term) => term is PgTerm.Star { Table: [_, ..] }
+    public IEnumerable<Typed> FieldsOf(PgTerm term) => term is PgTerm.Star { Table: [_, ..] } or PgTerm.Member { IsStar: true }
         ? SelectLowering.Outputs([new PgItem(term)], scope).Select(output => output.Value) : [scope.Lower(term)];
 
     private static Typed Row(int at, PgOutput[] fields) =>
@@ -104,6 +106,13 @@ internal sealed class TermLowering(PgScope scope)
     private Typed Cast(PgTerm.Cast cast)
     {
         cast = cast with { Type = PgColumnTypes.Resolved(cast.Type, _statement.Context.Catalog, cast.At) };
+        if (cast.Type.HasDomain)
+        {
+            PgColumnTypes.Of(cast.Type, cast.Sizes, cast.At);
+            return DomainValues.Cast(_statement, Cast(cast with { Type = cast.Type.Base }), cast.Type, CastPlace.Explicit);
+        }
+
+        if (cast.Type == PgType.Record.Array && scope.Lower(cast.Value) is { Type.Element.Form: PgForm.Record } rows) return rows;
         if (cast is { Value: PgTerm.Operator { Sign: "array" } list, Type.Element: { } element })
             return _statement.List(cast.At, cast.Type, Array.ConvertAll(list.Sides, item => Cast(cast with { Value = item, Type = element })));
         var value = _statement.Convert(scope.Lower(cast.Value), cast.Type == PgType.Unknown ? PgType.Text : cast.Type, CastPlace.Explicit);
@@ -127,6 +136,7 @@ internal sealed class TermLowering(PgScope scope)
 
     private Typed Operator(int at, string sign, Typed[] sides) => sign switch
     {
+        "null" or "notnull" when sides[0] is { Type.Form: PgForm.Record, Fields: null or [] } => RowValues.NullTest(_statement, sides[0], sign == "null"),
         "null" or "notnull" => Comparisons.All(at, "AND", (sides[0].Fields ?? sides).Select(value => sign == "null" ? value.Is(null) : value.Is(null).Not())),
         "true" or "false" => _statement.Truth(sides[0], "IS").Is(sign == "true"),
         "case" => Case(at, sides),
@@ -171,6 +181,8 @@ internal sealed class TermLowering(PgScope scope)
         {
             case ("coalesce", [_, ..]):
                 return FirstKnown(at, _statement.Alike(arguments, "COALESCE"));
+            case ("pg_typeof", [{ Domain: { } domain } value]):
+                return _statement.Compute(at, $"{name} {domain.Oid}", PgType.Regtype, _ => (double)domain.Oid, value);
             case ("nullif", [var value, var other]):
                 return NullIf(at, value, other);
             case ("greatest" or "least", [_, ..]):

@@ -7,8 +7,16 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed record Typed(Expression Value, PgType Type)
 {
     /// <summary>An expression keeps its first type when a cast needs no conversion, since copying a subquery would run it twice.</summary>
-    public Expression Value { get; init; } = Value.SqlType is null || (Value is Literal or Placeholder && Value.SqlType != Type)
-        ? Value with { SqlType = Type } : Value;
+    public Expression Value { get; init; } = Value.SqlType is null || (Value is Literal or Placeholder && Value.SqlType != Type.Base)
+        ? Value with { SqlType = Type.Base } : Value;
+
+    /// <summary>Never a domain, so that operators and functions see only base types.</summary>
+    public PgType Type { get; init; } = Type.Base;
+
+    /// <summary>The domain, or array of one, that a column, variable or cast has given it.</summary>
+    public PgType? Domain { get; init; } = Type.HasDomain ? Type : null;
+
+    public PgType DeclaredType => Domain ?? Type;
 
     public int At => Value.At;
 
@@ -30,18 +38,23 @@ internal sealed record Typed(Expression Value, PgType Type)
     /// <summary>The values of a row that is written out, which are compared one by one.</summary>
     public Typed[]? Fields { get; init; }
 
+    /// <summary>It is written as <c>ROW(a, b)</c> or <c>(a, b)</c>. Only two of these compare as unknown if a field is null.</summary>
+    public bool IsRowConstructor => Fields is not null && !IsWholeRow;
+
+    public bool IsWholeRow { get; init; }
+
     /// <summary>A column without a type and without values fits wherever a constant without a type does.</summary>
     public PgType Offered => Origin is { Column.IsBlank: true } ? PgType.Unknown : Type;
 
     public bool IsVolatile => Value.Parts().Any(Formulas.IsVolatile);
 
-    public static Typed Of(int at, object? value, PgType type) => new(new Literal(at, value) { SqlType = type }, type);
+    public static Typed Of(int at, object? value, PgType type) => new(new Literal(at, value) { SqlType = type.Base }, type);
 
     /// <summary>A call that means the same in the engine as in PostgreSQL.</summary>
     public static Typed Native(int at, string name, PgType type, params IEnumerable<Typed> arguments)
     {
         Typed[] inputs = [.. arguments];
-        return new Typed(new Call(at, name, Array.ConvertAll(inputs, input => input.Value)) { SqlType = type }, type).CollatedAs(inputs);
+        return new Typed(new Call(at, name, Array.ConvertAll(inputs, input => input.Value)) { SqlType = type.Base }, type).CollatedAs(inputs);
     }
 
     public static Typed Test(int at, string name, params IEnumerable<Typed> arguments) => Native(at, name, PgType.Bool, arguments);
@@ -58,7 +71,7 @@ internal sealed record Typed(Expression Value, PgType Type)
     public Typed Is(bool? truth) => Test(At, "IS", this, Of(At, truth, PgType.Bool));
 
     /// <summary>The same value, where an outer SELECT reads it.</summary>
-    public Typed From(string alias, string name, int at) => new(new Column(at, [alias], name), Type == PgType.Unknown ? PgType.Text : Type)
+    public Typed From(string alias, string name, int at) => new(new Column(at, [alias], name), Type == PgType.Unknown ? PgType.Text : DeclaredType)
     {
         Origin = Origin,
         Collation = Collation.Implicit(Collation?.Name),

@@ -177,7 +177,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         .Select(home => SchemaOf(home.Database).Enum(home.Stored(path[^1]).Value) is { } found ? new PgEnum(home, found).Type : null)
         .FirstOrDefault(type => type is not null);
 
-    public PgType? TypeOf(long oid) => PgType.Find(oid) ?? (EnumOf(oid)?.Type is not { } type ? null : type.Oid == oid ? type : type.Array);
+    public PgType? TypeOf(long oid) =>
+        PgType.Find(oid) ?? Seen.Select(catalog => this.FindType(catalog.Database.Value, oid)).FirstOrDefault(type => type is not null);
 
     /// <summary>The enum that has this oid, or whose array has it.</summary>
     public PgEnum? EnumOf(long oid) => Enums.Find(one => one.Type is var type && (type.Oid == oid || type.Array.Oid == oid));
@@ -193,6 +194,14 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     public bool IsVisible(PgEnum type) => FindEnum([new PgName(type.Name)])?.Oid == type.Type.Oid;
 
+    public bool IsVisible(PgType type)
+    {
+        if (type.Database is not { } database) return true;
+        if (type.Column is null) return IsVisible(type.Element!);
+        var name = type.Name[HomeOf(database, type.Name).Prefix.Length..];
+        return PgType.Find(name) is null && this.FindType([new PgName(name)])?.Oid == type.Oid;
+    }
+
     /// <summary>The name under which a schema stands in the rows of this statement.</summary>
     public string ListedName(string schema) => schema == settings.Database ? ListedAs[0] : schema;
 
@@ -203,9 +212,13 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     /// <param name="modifier">As in <c>atttypmod</c>. Without one, the name need not be read as the same type again: <c>character</c> means one letter.</param>
     public string NameOf(PgType type, int? modifier)
     {
-        if (type is { Element: { } element, First: 1 }) return NameOf(element, modifier) + "[]";
-        if (type.Category == 'E' && EnumOf(type.Oid) is var found)
-            return (found is not null && !IsVisible(found) ? ShownName(found.Schema) + "." : "") + PgNames.Quoted(found?.Name ?? type.Name);
+        if (type is { Element: { } element, First: 1, Column: null }) return NameOf(element, modifier) + "[]";
+        if (type.Database is { } database)
+        {
+            var home = HomeOf(database, type.Name);
+            return (IsVisible(type) ? "" : ShownName(home.Schema) + ".") + PgNames.Quoted(type.Name[home.Prefix.Length..]);
+        }
+
         if (modifier is not (>= 0 and var given)) return type == PgType.Bpchar && modifier is not null ? type.Name : type.ToString();
         int[] sizes = type.Form switch
         {
@@ -260,7 +273,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     {
         var type = PgTypeParser.Type(new PgTokens(text));
         if ((type.Element ?? type).Path is not { } path) return type;
-        return FindEnum(Array.ConvertAll(path, name => new PgName(name))) is var found && type.Element is null ? found : found?.Array;
+        return this.FindType(Array.ConvertAll(path, name => new PgName(name))) is var found && type.Element is null ? found : found?.Array;
     }
 
     /// <summary>Programs take <c>public</c> for granted, so it stands for the database of the connection.</summary>
@@ -283,7 +296,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         return null;
     }
 
-    private PgRelation? Find(string schema, PgName name) => schema is Own or Standard ? CatalogTable.Find(schema, name.Value)
+    public PgRelation? Find(string schema, PgName name) => schema is Own or Standard ? CatalogTable.Find(schema, name.Value)
         : SchemaOf(schema) is var declared && (declared.View(name.Value) is not null || declared.Sequence(name.Value) is not null)
             ? OtherOf(schema, name.Value)
         : FindExactly(schema, name.Value)

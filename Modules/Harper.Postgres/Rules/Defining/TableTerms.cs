@@ -27,8 +27,8 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     {
         if (written.Type == PgType.Unknown) throw PgError.Of("42P16", "a column cannot have the pseudo-type unknown", written.At);
         var type = PgColumnTypes.Of(written, draft.Catalog);
-        var isForeign = type.Family == TypeFamily.Enum
-            && PgColumnTypes.Resolved(written.Type, draft.Catalog).Oid != PgColumnTypes.TypeOf(type, draft.Database).Oid;
+        var isForeign = type.UserTypeName is not null
+            && PgColumnTypes.Resolved(written.Type, draft.Catalog).Oid != PgColumnTypes.DeclaredTypeOf(type, draft.Database).Oid;
         return isForeign ? throw SchemaDraft.TwoDatabases() : type;
     }
 

@@ -41,7 +41,11 @@ internal abstract record PgTerm(int At)
 
     public sealed record Cast(int At, PgTerm Value, PgType Type, params int[] Sizes) : PgTerm(At);
 
-    public sealed record Member(int At, PgTerm Value, PgName Name) : PgTerm(At);
+    public sealed record Member(int At, PgTerm Value, PgName Name) : PgTerm(At)
+    {
+        /// <summary>It is written as <c>(value).*</c>.</summary>
+        public bool IsStar { get; init; }
+    }
 
     public sealed record Nested(int At, PgQuery Query, SubQueryKind Kind) : PgTerm(At);
 

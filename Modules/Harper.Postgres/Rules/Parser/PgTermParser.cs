@@ -152,7 +152,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         {
             if (tokens.Take("::")) value = PgTypeParser.CastOf(value, tokens);
             else if (tokens.Take("[")) value = tokens.Before("]", Subscript(value));
-            else if (tokens.Is(".", "*")) throw PgError.NotServed("(value).*", "name the fields", at);
+            else if (tokens.Take(".", "*")) return new Member(at, value, new PgName("*")) { IsStar = true };
             else if (tokens.Take(".")) value = new Member(at, value, tokens.Label());
             else return value;
         }

@@ -11,7 +11,7 @@ internal static class PgBinary
     {
         var start = to.UInt32(uint.MaxValue).Length;
         if (value is null) return;
-        if (isBinary) PgCodec.Of(type).Send(value, type, context, to);
+        if (isBinary) PgCodec.Of(type).Send(value, TypeOnWire(type), context, to);
         else Encoding.UTF8.GetBytes(PgText.Of(value, type, context), to);
         to.SetUInt32(start - 4, (uint)(to.Length - start));
     }
@@ -19,5 +19,9 @@ internal static class PgBinary
     public static string Utf8(ReadOnlySpan<byte> bytes) => System.Text.Unicode.Utf8.IsValid(bytes) && !bytes.Contains((byte)0)
         ? Encoding.UTF8.GetString(bytes) : throw PgError.Of("22021", "invalid byte sequence for encoding \"UTF8\"");
 
-    public static object Read(ReadOnlySpan<byte> bytes, PgType type, PgContext context) => PgCodec.Of(type).Receive(bytes, type, context);
+    public static object Read(ReadOnlySpan<byte> bytes, PgType type, PgContext context) =>
+        DomainValues.Checked(PgCodec.Of(type).Receive(bytes, TypeOnWire(type), context), type, context)!;
+
+    /// <summary>A domain has the format of its base type, but an array names the domain of its elements.</summary>
+    private static PgType TypeOnWire(PgType type) => type.Column is null ? type : type.Base;
 }

@@ -22,8 +22,11 @@ internal static class PgCasts
     {
         if (from == to || from == Unknown) return CastPlace.Implicit;
 
+        if (from.HasDomain || to.HasDomain) return PlaceOf(from.Base, to.Base);
+
         // A prepared statement may know an enum as it was before it got a further label.
         if (from.Category == 'E' && from.Oid == to.Oid) return CastPlace.Implicit;
+        if (from.Form == PgForm.Record && to.Form == PgForm.Record) return RowCasts.PlaceOf(from, to);
         if (from.Element is { } one && to.Element is { } other) return PlaceOf(one, other);
 
         // No attribute can be declared as a uuid, so one stands for its text.
@@ -45,7 +48,7 @@ internal static class PgCasts
     public static PgType? Common(IEnumerable<PgType> types)
     {
         var common = Unknown;
-        foreach (var type in types)
+        foreach (var type in types.Select(one => one.Base))
         {
             if (PlaceOf(type, common) == CastPlace.Implicit) continue;
             if (PlaceOf(common, type) != CastPlace.Implicit) return null;
@@ -62,6 +65,7 @@ internal static class PgCasts
     public static Volatility VolatilityOf(PgType from, PgType to)
     {
         if (from.Element is { } one && to.Element is { } other) return VolatilityOf(one, other);
+        if (to.HasDomain || to.Form == PgForm.Record) return Volatility.Stable;
         var usesText = from.Category == 'S' || to.Category == 'S';
         var isStable = usesText ? from.HasStableText || to.HasStableText : from == Timestamptz || to == Timestamptz;
         return isStable ? Volatility.Stable : Volatility.Immutable;
@@ -71,6 +75,9 @@ internal static class PgCasts
     public static Func<object, PgContext, object?>? Conversion(PgType from, PgType to) => (from.Form, to.Form) switch
     {
         _ when from == to => null,
+        _ when to.HasDomain => (value, context) => Assign(value, from, to, context),
+        _ when from.HasDomain => Conversion(from.Base, to),
+        (PgForm.Record, PgForm.Record) => RowCasts.Conversion(from, to),
         (PgForm.Text, PgForm.Text) when from == Bpchar && to != Letter => (value, _) => PgValue.Text(value).TrimEnd(' '),
         (PgForm.Ranked, PgForm.Text) when to != Letter => (value, _) => from.Column!.Descriptor.CastToText(PgValue.Text(value)),
         (PgForm.Text or PgForm.Uuid or PgForm.Json, PgForm.Text) when to != Letter => null,
@@ -97,6 +104,20 @@ internal static class PgCasts
         (PgForm.Json, _) when to.Category is 'N' or 'B' => (value, context) => OfJson((string)value, to, context),
         _ => (value, context) => PgText.Parse(PgText.Of(value, from, context), to, context),
     };
+
+    /// <summary>Converts one value, through its text if there is no cast. A domain's constraints are checked, also for null.</summary>
+    public static object? Assign(object? value, PgType from, PgType to, PgContext context)
+    {
+        if (value is not null && Conversion(from.Base, to.Base) is { } convert) value = convert(value, context);
+        return DomainValues.Checked(value, to, context);
+    }
+
+    /// <summary>Applies the length or precision of a field or domain.</summary>
+    public static object? Sized(object? value, ColumnType? column, CastPlace place = CastPlace.Assignment)
+    {
+        if (value is null || column?.Size is not { } size) return value;
+        return Sizing(PgColumnTypes.TypeOf(column, ""), column.Family == TypeFamily.Numeric ? [size, column.Scale] : [size], place)(value);
+    }
 
     /// <summary>Rounds a value to the sizes that follow the name of its type. A text that is too long is cut by a cast, and refused by a column.</summary>
     public static Func<object, object?> Sizing(PgType type, int[] sizes, CastPlace place)

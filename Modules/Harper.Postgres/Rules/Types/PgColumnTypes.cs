@@ -7,10 +7,10 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Translates between the types of this dialect and those that columns are declared with.</summary>
 internal static class PgColumnTypes
 {
-    private const int MaxLength = 10_485_760, MaxTimeDigits = 6, MaxKeptEnums = 10_000;
+    private const int MaxLength = 10_485_760, MaxTimeDigits = 6, MaxCachedTypes = 10_000;
 
-    /// <summary>Types are compared by their instances, so each enum has one.</summary>
-    private static readonly ConcurrentDictionary<(string Schema, ColumnType Enum), PgType> Enums = [];
+    /// <summary>Types are compared by their instances, so each user-defined type has one.</summary>
+    private static readonly ConcurrentDictionary<(string Schema, ColumnType Type), PgType> Cache = [];
 
     /// <summary>PostgreSQL and its common extensions have these, so they are refused as not served, and not as unknown.</summary>
     private static readonly FrozenSet<string> NotServed = (
@@ -24,27 +24,42 @@ internal static class PgColumnTypes
 
     public static ColumnType Of(PgType type, int[]? sizes = null, int? at = null)
     {
-        if (type is { Element: { } element, First: 1 }) return Of(element, sizes, at) with { IsArray = true };
+        if (type.Column is { Domain: not null } domain)
+            return sizes is null or [] ? domain : throw PgError.Syntax($"type modifier is not allowed for type \"{type}\"", at);
+        if (type is { Element: { } element, First: 1 }) return Of(element, sizes, at).Array;
         var column = type.Column ?? (type == PgType.Unknown || type == PgType.Identifier ? new ColumnType(TypeFamily.Text)
             : throw PgError.NotServed($"a column of type {type}", at: at));
         return Sized(column, sizes ?? [], at);
     }
 
-    /// <param name="schema">That of an enum.</param>
+    /// <summary>The type of its values, which is never a domain.</summary>
+    /// <param name="schema">The database of a user-defined type.</param>
     public static PgType TypeOf(ColumnType column, string schema)
     {
-        var element = column.Family == TypeFamily.Enum ? EnumOf(column.Element, schema) : PgType.Of(column.Family);
+        var element = column.Family is TypeFamily.Enum or TypeFamily.Composite ? UserType(column.Base.Element, schema) : PgType.Of(column.Family);
         return column.IsArray ? element.Array : element;
     }
 
-    /// <summary>The type itself, or the enum that it names if the parser did not know it.</summary>
+    /// <summary>The type as it was declared, which may be a domain.</summary>
+    public static PgType DeclaredTypeOf(ColumnType column, string database) => column switch
+    {
+        { Domain: not null } => UserType(column, database),
+        { ElementDomain: not null } => UserType(column.Element, database).Array,
+        _ => TypeOf(column, database),
+    };
+
+    /// <summary>The type itself, or the user-defined type that it names if the parser did not know it.</summary>
     public static PgType Resolved(PgType type, PgCatalog catalog, int? at = null)
     {
         if ((type.Element ?? type).Path is not { } path) return type;
         if (path is []) return catalog.TypeOf(type.Oid) ?? throw PgError.NotServed($"a parameter of the type with OID {type.Oid}");
-        if (catalog.FindEnum(Array.ConvertAll(path, name => new PgName(name, true))) is { } found) return type.Element is null ? found : found.Array;
+        var found = catalog.FindType(Array.ConvertAll(path, name => new PgName(name, true)));
+
+        // PostgreSQL would choose its own type over the row type of a table named path or money.
+        if (found is not null && !(found.IsComposite && path is [var bare] && NotServed.Contains(bare)))
+            return type.Element is null ? found : found.Array;
         if (!NotServed.Contains(path[^1]) && catalog.Find(Array.ConvertAll(path, name => new PgName(name, true))) is PgTable or PgView)
-            throw PgError.NotServed($"the row type of {path[^1]}", at: at);
+            throw PgError.NotServed($"the row type of {path[^1]}", "only a table that SQL has created has one", at);
         throw NotServed.Contains(path[^1]) || path is [PgCatalog.Standard, _] ? PgError.NotServed($"the type {path[^1]}", at: at)
             : PgError.Of("42704", $"type \"{string.Join('.', path)}{(type.Element is null ? "" : "[]")}\" does not exist", at);
     }
@@ -75,11 +90,18 @@ internal static class PgColumnTypes
 
     private static Operations.OperationError Invalid(string message, int? at) => PgError.Of("22023", message, at);
 
-    private static PgType EnumOf(ColumnType column, string schema)
+    private static PgType UserType(ColumnType column, string database)
     {
-        if (Enums.TryGetValue((schema, column), out var known)) return known;
-        if (Enums.Count >= MaxKeptEnums) Enums.Clear();
-        var (name, title) = ($"{schema}/type/{column.EnumName}", PgNames.Quoted(column.EnumName));
-        return Enums.GetOrAdd((schema, column), PgType.EnumOf(column, title, (int)PgCatalog.OidOf(name), (int)PgCatalog.OidOf(name + "[]")));
+        if (Cache.TryGetValue((database, column), out var known)) return known;
+        if (Cache.Count >= MaxCachedTypes) Cache.Clear();
+        var name = column.UserTypeName!;
+        var (title, oid, arrayOid) = (PgNames.Quoted(name), TypeLookup.OidOf(database, name), TypeLookup.OidOf(database, name + "[]"));
+        return Cache.GetOrAdd((database, column), column switch
+        {
+            { Domain: not null } => PgType.DomainOf(column, title, oid, arrayOid, database, TypeOf(column, database)),
+            { Family: TypeFamily.Enum } => PgType.EnumOf(column, title, oid, arrayOid, database),
+            _ => PgType.CompositeOf(
+                column, title, oid, arrayOid, database, [.. column.Fields.Select(one => (one.Name, DeclaredTypeOf(one.Type, database)))]),
+        });
     }
 }

@@ -46,6 +46,7 @@ internal static class PgJson
     /// <param name="separator">Between the outermost elements or members.</param>
     public static string Of(object? value, PgType type, PgContext context, string separator = ",") => value is null ? "null" : type.Form switch
     {
+        _ when type.HasDomain => Of(value, type.Base, context, separator),
         PgForm.Truth => value is true ? "true" : "false",
         PgForm.Json or PgForm.Whole or PgForm.Float or PgForm.Numeric when !type.IsOid => PgText.Of(value, type, context),
         PgForm.Time => Quoted(PgTime.EndlessText(value) ?? PgTime.Text(PgTime.Of(value), type, context.Zone, isJson: true)),

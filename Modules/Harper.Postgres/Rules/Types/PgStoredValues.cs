@@ -5,7 +5,7 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>The ways between the values of a declared column as the engine holds them, and the plain ones that records have.</summary>
 internal sealed class PgStoredValues(ColumnType column, PgType type)
 {
-    private readonly PgType _element = type.Element ?? type;
+    private readonly PgType _element = type.Base.Element ?? type.Base;
     private readonly ColumnType _single = column.Element;
     private readonly PgCodec _codec = PgCodec.Of(type.Element ?? type);
 

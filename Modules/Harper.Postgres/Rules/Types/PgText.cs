@@ -5,9 +5,10 @@ internal static class PgText
 {
     private const int MaxChars = 16 << 20;
 
-    public static string Of(object value, PgType type, PgContext context) => PgCodec.Of(type).Format(value, type, context);
+    public static string Of(object value, PgType type, PgContext context) => PgCodec.Of(type).Format(value, type.Base, context);
 
-    public static object Parse(string text, PgType type, PgContext context) => PgCodec.Of(type).Parse(text, type, context);
+    public static object Parse(string text, PgType type, PgContext context) =>
+        DomainValues.Checked(PgCodec.Of(type).Parse(text, type.Base, context), type, context)!;
 
     /// <summary>Quotes double at each level of a value, and an exponent becomes many digits, so a short value can have a huge text.</summary>
     public static string Join(string separator, IEnumerable<string> parts)
