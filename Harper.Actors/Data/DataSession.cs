@@ -306,6 +306,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>What the session reads in place of views of its own, and disposes. Set before the first read.</summary>
     internal SharedSnapshot? Snapshot { get; set; }
 
+    /// <summary>The session whose views this one reads. It must stay open as long as this one.</summary>
+    internal DataSession? ViewOwner { get; set; }
+
     /// <summary>Whether a table may have been written since the session's moment. One that only its pending schema has cannot.</summary>
     internal bool HasChanged(DatabaseName database, TableName table) =>
         _databases.Find(database) is { } handle && StoredViewOf(handle, table) is var view && view.Catalog.Find(table) is { IsPending: false } definition
@@ -470,6 +473,7 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     private IReadView ViewOf(IDatabaseHandle database)
     {
+        if (ViewOwner is not null) return ViewOwner.ViewOf(database);
         if (_views.TryGetValue(database.Name, out var view)) return view;
         view = Snapshot?.ViewOf(database) ?? database.OpenView();
         if (ChangesOf(database)?.Intents is { Live.IsEmpty: false } own)

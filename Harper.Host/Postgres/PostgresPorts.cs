@@ -51,6 +51,7 @@ internal sealed class PostgresPorts(HarperConfig config)
             data, node.Sql, limits, (user, password, remote) => new PasswordLogIn(node.Authentication, user, password, remote).CallerAsync,
             () => node.Cluster.Life.WhyNoClients, node.Running.AdoptAsync, node.Loggers.CreateLogger<PgServer>(), sessions, node.Authentication.Audit)
         {
+            FindUser = node.Authentication.Find,
             Roles = () => node.Users.ListRoles().Select(role => (role.Name, role.Allows)),
         });
         _started.SetResult(_server);

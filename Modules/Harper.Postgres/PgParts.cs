@@ -26,6 +26,9 @@ internal sealed record PgParts(
     /// <summary>Lists the roles of this node.</summary>
     public required Func<IEnumerable<(string Name, RolePermission Allows)>> Roles { get; init; }
 
+    /// <summary>Returns an active stored user with its present rights, or null.</summary>
+    public required Func<string, Caller?> FindUser { get; init; }
+
     public StatementCache Statements { get; } = new(Data.Databases);
 }
 

@@ -31,7 +31,7 @@ internal sealed class CachedStatement(BindingScope scope, PgType[] types, Action
     {
         if (others.Length != types.Length) return false;
         for (var index = 0; index < types.Length; index++)
-            if (others[index].Oid != types[index].Oid) return false;
+            if (others[index].Oid != types[index].Oid || others[index].Id != types[index].Id) return false;
         return true;
     }
 

@@ -36,6 +36,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     {
         try
         {
+            session.RunNestedUtility = _execution.RunNestedAsync;
             channel.Ending = _ending.Token;
             _replies.MinimumLevel = () => _transaction.Settings["client_min_messages"];
             _replies.Welcome(_transaction.Settings.ProcessId, Secret);

@@ -34,6 +34,19 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         return sent == most ? null : portal.Result!.Tag ?? (sent == 1 ? "SELECT 1" : $"SELECT {sent}");
     }
 
+    /// <inheritdoc cref="PgSession.RunNestedUtility"/>
+    public ValueTask<string> RunNestedAsync(PgPortal portal) => portal.Prepared.Statement switch
+    {
+        CopyIn or CopyOut => throw PgError.NotServed("COPY in a function"),
+        Fetch or Declare => throw PgError.NotServed("this cursor command in a function", "use a cursor variable of PL/pgSQL"),
+        Set { Tag: not ("SET" or "RESET") } or Command { Tag: "COMMIT" or "ROLLBACK" or "SAVEPOINT" or "RELEASE" } =>
+            throw PgError.NotServed("a transaction command in this place"),
+        Command { Tag: "DISCARD ALL" or "CLOSE CURSOR" or "CLOSE CURSOR ALL" or "RESET" } command =>
+            throw PgError.NotServed($"{(command.Tag == "RESET" ? "RESET ALL" : command.Tag)} in a function"),
+        Set or Command or Empty => new PgCommands(session, _replies, isLast: false).RunAsync(portal.Prepared.Statement),
+        _ => RunUtilityAsync(portal, long.MaxValue, isLast: false),
+    };
+
     private async ValueTask<string> RunUtilityAsync(PgPortal portal, long most, bool isLast)
     {
         switch (portal.Prepared.Statement)
@@ -132,7 +145,8 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
             Execute execute => session.Prepared(execute.Name).Columns,
             _ => BoundStatement.QueryOf(statement) is { } query ? PgField.Of(lowering.Query(query)) : null,
         };
-        return statement is Explain ? StatementRunner.PlanColumns : statement is Declare or CopyOut ? null : columns;
+        return statement is Explain ? StatementRunner.PlanColumns
+            : statement is Declare or CopyOut || (statement is Read { IsCall: true } && columns is []) ? null : columns;
     }
 
     /// <param name="asker">Says how the rows are wanted; null: they are passed over.</param>

@@ -23,7 +23,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public PgParts Parts => parts;
 
-    public Caller Caller { get; private set; } = caller;
+    public Caller Caller { get; set; } = caller;
 
     public PgTransaction Transaction => field ??= new(parts, settings) { Cursors = _portals.Keys, Sessions = Control };
 
@@ -37,6 +37,11 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public SessionControl Control => field ??= new(this);
 
     public StatementRunner Runner => field ??= new(this);
+
+    public RoutineRunner Routines => field ??= new(this);
+
+    /// <summary>Runs a nested statement that is neither a query nor a write, and returns its tag.</summary>
+    public Func<PgPortal, ValueTask<string>>? RunNestedUtility { get; set; }
 
     public DdlAudit Audit => field ??= new(this);
 
@@ -97,6 +102,9 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public RunningPortal Watch(PgPortal portal)
     {
         if (portal.HasFailed) throw PgError.Of("55000", "the portal has failed, and cannot be run");
+
+        // A nested statement is cancelled and timed with the outermost one.
+        if (_running is not null) return default;
         _onClose ??= closed.Register(Cancel);
         Interlocked.Exchange(ref _running, portal);
         if (_isTerminated) throw Terminated();
@@ -247,12 +255,12 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         await Transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
     }
 
-    public readonly struct RunningPortal(PgSession session, CancellationTokenSource? timed) : IDisposable
+    public readonly struct RunningPortal(PgSession? session, CancellationTokenSource? timed) : IDisposable
     {
         public void Dispose()
         {
             timed?.CancelAfter(Timeout.InfiniteTimeSpan);
-            session._running = null;
+            session?._running = null;
         }
     }
 }

@@ -21,9 +21,9 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
 
     /// <summary>What the session had drawn before the statement. One that runs again at the commit must not see what later ones have drawn.</summary>
     private readonly Dictionary<string, long> _earlier = [];
-    private readonly string? _earlierLast = connection.Transaction.Sequences.Last;
+    private string? _earlierLast = connection.Transaction.Sequences.Last;
     private Track? _last;
-    private int _conflicts;
+    private int _conflicts, _earlyConflicts;
 
     /// <summary>Computes one batch of a load or a rewrite, which restarts apart from its statement.</summary>
     public Task<T> RunAsync<T>(Func<Task<T>> run, CancellationToken cancellation) => Restarts.RunAttemptsAsync(connection.Parts, connection.Transaction, _ =>
@@ -59,6 +59,29 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
         if (locks is { IsDeferred: true } && _tracks.Values.FirstOrDefault() is { } first)
             await locks.DrawWithLocksAsync(first.Sequence, first.Guesses).ConfigureAwait(false);
         return await ConfirmAsync(cancellation).ConfigureAwait(false) ? new(result) : new(RestartReason.SequenceConflict);
+    }
+
+    /// <summary>
+    /// Draws the values that were guessed so far, before a function sees them. Under contention that would restart the statement for every row,
+    /// so it then goes on guessing, and all values are drawn at its end.
+    /// </summary>
+    public async ValueTask BeforeNestedAsync(CancellationToken cancellation)
+    {
+        if (_earlyConflicts < 2 && !await ConfirmAsync(cancellation).ConfigureAwait(false))
+        {
+            _earlyConflicts++;
+            throw new RestartException(RestartReason.StaleRead);
+        }
+
+        PublishCurrent();
+    }
+
+    /// <summary><c>currval</c> and <c>lastval</c> now follow what the function has drawn.</summary>
+    public void AfterNested()
+    {
+        _earlier.Clear();
+        (_earlierLast, _last) = (_session.Last, null);
+        foreach (var track in _tracks.Values) track.Current = null;
     }
 
     /// <summary>For a default, which needs no right to its sequence.</summary>
@@ -120,11 +143,15 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
         foreach (var track in _tracks.Values) areRight &= await track.ConfirmAsync(cancellation).ConfigureAwait(false);
         _conflicts = areRight ? 0 : _conflicts + 1;
         if (_conflicts >= MostRuns) throw PgTransaction.Overtaken();
-        if (!areRight) return false;
+        if (areRight) PublishCurrent();
+        return areRight;
+    }
+
+    private void PublishCurrent()
+    {
         foreach (var (id, track) in _tracks)
             if (track.Current is { } value) _session.Current[id] = value;
         _session.Last = _last?.Sequence.Id ?? _session.Last;
-        return true;
     }
 
     /// <param name="Counter">As the call leaves it; null: it was a <c>nextval</c> that found no value left.</param>
@@ -141,7 +168,7 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
         public SequenceIn Sequence => sequence;
 
         /// <summary>Null: the run has given <c>currval</c> no value.</summary>
-        public long? Current { get; private set; }
+        public long? Current { get; set; }
 
         public bool HasDecided => _decided > 0;
 

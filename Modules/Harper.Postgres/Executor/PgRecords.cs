@@ -55,12 +55,17 @@ internal sealed class PgRecords(
     public PendingRows Pending
     {
         get => declared?.Rows.Pending ?? _pending;
-        private set
+        set
         {
             if (declared is null) _pending = value;
             else declared.Rows.Pending = value;
         }
     }
+
+    /// <summary>Set if the statement calls routines. These see its earlier rows, so it writes one row at a time.</summary>
+    public OuterStatement? Outer { get; set; }
+
+    private int BatchSize => Outer is null ? Batch : 1;
 
     /// <summary>Stands for the times that the node assigns, until the commit.</summary>
     public double Now { get; } = lowering.Context.Host.Now.ToUnixTimeMilliseconds();
@@ -80,7 +85,7 @@ internal sealed class PgRecords(
             return;
         }
 
-        await foreach (var batch in rows.Select(Encoded).Chunk(Batch).ConfigureAwait(false))
+        await foreach (var batch in rows.Select(Encoded).Chunk(BatchSize).ConfigureAwait(false))
         {
             var stored = await FindAsync(batch.Where(one => MayExist(one.Write, isBlind)).Select(one => KeyOf(one.Write.Value))).ConfigureAwait(false);
             foreach (var (write, sent, row) in batch)
@@ -134,7 +139,7 @@ internal sealed class PgRecords(
         }
         else
         {
-            await foreach (var batch in lowering.Rows(change.Query).Where(row => _changed.Add(row[0])).Select(Held).Chunk(Batch).ConfigureAwait(false))
+            await foreach (var batch in lowering.Rows(change.Query).Where(row => _changed.Add(row[0])).Select(Held).Chunk(BatchSize).ConfigureAwait(false))
             {
                 var stored = await FindAsync(batch.Select(row => row[0]!)).ConfigureAwait(false);
                 foreach (var row in batch) await ChangeAsync(change, row, Current(row[0]!, stored), seen).ConfigureAwait(false);
@@ -156,6 +161,7 @@ internal sealed class PgRecords(
     private async ValueTask ChangeAsync(ChangePlan change, object?[] row, EncodedRecord? current, ImmutableArray<string>? seen)
     {
         await lowering.Run.NextRowAsync().ConfigureAwait(false);
+        if (plan.Inserted is null) Outer?.RefuseChangedByCall(_table.Definition.Name, NameOf(row[0]!).Key);
 
         // The holders of a spread table give no snapshot, so the record may be newer than the row.
         if (current is not { } before || !IsAsRead(before, change.Read, row[(1 + change.Columns.Count)..]))

@@ -59,6 +59,11 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>Whether its writes can run again without the client noticing.</summary>
     public bool CanReplay => _repeated is not null;
 
+    public bool HasSavepoints => _savepoints.Count > 0;
+
+    /// <summary>A write is waiting for a function. It has not locked its rows yet, so they must stay in the buffer.</summary>
+    public bool HasUnfinishedWrite { get; set; }
+
     /// <summary>Savepoints are numbered through the whole connection.</summary>
     public long LastSavepoint { get; private set; }
 
@@ -107,6 +112,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>In PostgreSQL the earlier writes would have locked their rows during this read.</summary>
     public void NoteRead() => _repeated = Pending.Count > 0 ? null : _repeated;
 
+    /// <summary>A routine decides by what it reads, so its writes cannot simply run again at the commit.</summary>
+    public void ForbidReplay() => _repeated = null;
+
     /// <summary>The first query fixes the level of isolation, and the moment that the higher levels read.</summary>
     public void NoteQuery()
     {
@@ -143,14 +151,15 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         _savepoints.Exists(point => point.State.Pending.Intents?.Live.Exists(table => table.Name == intents.Name) == true);
 
     /// <returns>The number of the savepoint.</returns>
-    public long Release(string name, bool isUndone)
+    /// <param name="keepsLocks">What is undone is about to be retried.</param>
+    public long Release(string name, bool isUndone, bool keepsLocks = false)
     {
         var place = _savepoints.FindLastIndex(point => point.Name == name);
         if (place < 0) throw PgError.Of("3B001", $"savepoint \"{name}\" does not exist");
         var number = _savepoints[place].Number;
         var readOnly = _savepoints[place].State.Settings["transaction_read_only"];
         if (readOnly != Settings["transaction_read_only"]) Set(settings => settings.With("transaction_read_only", readOnly), isLocal: true);
-        if (isUndone) Locks.ReleaseTo(_savepoints[place].Locks);
+        if (isUndone && !keepsLocks) Locks.ReleaseTo(_savepoints[place].Locks);
         if (isUndone) (_now, _repeated, HasFailed) = (_savepoints[place++].State, null, false);
         _savepoints.RemoveRange(place, _savepoints.Count - place);
         return number;

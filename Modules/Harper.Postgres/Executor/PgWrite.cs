@@ -34,7 +34,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         and { UsesSequences: false, LocksRows: false };
 
     private BoundStatement? _bound;
-    private bool _hasAnswered;
+    private bool _hasAnswered, _callsRoutines;
 
     public Caller Caller => session.Caller;
 
@@ -51,8 +51,15 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         {
             if (locks is null || reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey or RestartReason.IndexBuilding)
             {
+                isAlone &= !_callsRoutines && !_statement.CallsRoutines;
                 isBlind &= reason is null;
-                locks = new PgStatementLocks(session, _statement, cancellation) { Prepared = prepared, Values = () => values, MayDefer = true };
+                locks = new PgStatementLocks(session, _statement, cancellation)
+                {
+                    Prepared = prepared,
+                    Values = () => values,
+                    MayDefer = true,
+                    CallsRoutines = _callsRoutines,
+                };
                 await locks.BeginAsync(isAlone && reason is null, isBlind).ConfigureAwait(false);
             }
 
@@ -127,6 +134,8 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         ReleaseBound();
         _bound = await session.Parts.Statements.BindAsync(prepared, session, context, values).ConfigureAwait(false);
         var (lowering, plan) = (_bound.Lowering, _bound.Write!);
+        _callsRoutines |= lowering.AwaitsCalls;
+        if (_callsRoutines && !locks.CallsRoutines) throw new RestartException(RestartReason.LockBusy);
         var (columns, access) = (prepared.Checked(_bound.Columns), Open(plan, host.Session));
         var found = plan is { Inserted: null, Change.Query: { } query } ? lowering.LookupOf(query) : null;
         if (found is not null) await locks.LockFoundAsync(plan, found).ConfigureAwait(false);
@@ -135,11 +144,12 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             : new PgConstraints(session.Parts, plan.Table.Database, context, _sequences, dependencies);
         constraints?.Rows.OnBufferExceeded = () =>
         {
-            if (!_hasAnswered && LargeStatement.IsPossible(_statement, plan, session)) throw new BufferExceededException(plan.Table);
+            if (!_hasAnswered && !lowering.NestsStatements && LargeStatement.IsPossible(_statement, plan, session)) throw new BufferExceededException(plan.Table);
         };
         var declared = constraints is null ? null : new DeclaredRecords(plan, constraints, session.Caller);
         var required = isBlind ? null : dependencies?.Locks;
         var records = new PgRecords(plan, lowering, host.Session, access, declared, session.Parts.Sql.Operations, required, cancellation);
+        if (_callsRoutines) (locks.Outer.Writes, records.Outer) = (records, locks.Outer);
         try
         {
             if (plan.Inserted is { } inserted)
@@ -220,7 +230,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         if (_statement is PgStatement.CopyIn copy)
             return new CopiedRows(new CopyPiece(copied), copy.Format, plan.Table, columns, lowering.Context).Read().ToAsyncEnumerable();
         var (rows, bytes) = (lowering.Rows(plan.NewRows!), 0L);
-        return !_mayBecomeLoad || !PgLoad.IsPossible(plan.Table, session) ? rows : rows.Select((row, count) =>
+        return !_mayBecomeLoad || _callsRoutines || !PgLoad.IsPossible(plan.Table, session) ? rows : rows.Select((row, count) =>
             PgLoad.IsNeeded(plan.Table, lowering.Context.Pending, count, bytes += SqlValue.Size(row)) ? throw new PgLoad.NeededException(plan.Table) : row);
     }
 }

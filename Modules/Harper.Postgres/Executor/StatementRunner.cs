@@ -44,12 +44,14 @@ internal sealed class StatementRunner(PgSession session)
                 Prepared = prepared,
                 Values = () => values(result.Context),
                 MayDefer = statement is Read,
+                CaughtUp = session.Routines.Snapshot?.CaughtUp,
             };
             await locks.BeginAsync().ConfigureAwait(false);
             if (statement.Tables.Count > 0 || statement.UsesSequences) _transaction.NoteRead();
             if (statement is (Read or Declare) and ({ LocksRows: true } or { UsesSequences: true }))
             {
                 await BufferAsync(prepared, values(result.Context), locks, result, cancellation).ConfigureAwait(false);
+                TagCall(statement, result);
                 return result;
             }
 
@@ -58,6 +60,8 @@ internal sealed class StatementRunner(PgSession session)
             var bound = result.Bound = await session.Parts.Statements.BindAsync(prepared, session, context, values(context)).ConfigureAwait(false);
             (result.Tag, result.Columns, result.Lookup) = (statement is Show ? "SHOW" : null, bound.Columns, bound.Lookup());
             if (result.Lookup is null) result.Streamed = bound.PlannedRows().GetAsyncEnumerator(CancellationToken.None);
+            if (bound.Lowering.AwaitsCalls && statement is Read { IsCall: true } or Declare { IsWithHold: true })
+                await CompleteAsync(statement, result).ConfigureAwait(false);
             return result;
         }
         catch
@@ -74,7 +78,39 @@ internal sealed class StatementRunner(PgSession session)
         cancellation.ThrowIfCancellationRequested();
         StatementState.CheckStack();
         _transaction.Isolation?.Admit(_transaction.Pending);
-        return RunAsync(prepared, _ => values, isLast: false, cancellation);
+        _transaction.Locks.RefuseLost();
+        session.Routines.RefuseInStableFunction(prepared.Statement);
+        return prepared.Statement is Read or (Write and not CopyIn) or Execute or Show or Explain
+            ? RunAsync(prepared, _ => values, isLast: false, cancellation) : RunUtilityAsync(prepared, values, cancellation);
+    }
+
+    private async ValueTask<StatementResult> RunUtilityAsync(PgPrepared prepared, object?[] values, CancellationToken cancellation)
+    {
+        using var cancelling = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var tag = await session.RunNestedUtility!(new PgPortal(prepared, _ => values, []) { Cancelling = cancelling }).ConfigureAwait(false);
+        return new StatementResult(session, prepared) { Tag = tag };
+    }
+
+    /// <summary>A procedure runs to its end at once, and so must a query that calls functions and outlives its transaction.</summary>
+    private async ValueTask CompleteAsync(PgStatement statement, StatementResult result)
+    {
+        var (rows, bytes) = (new List<object?[]>(), 0L);
+        while (await result.NextAsync().ConfigureAwait(false) is { } row)
+        {
+            session.Hold(bytes += SqlValue.Size(row));
+            rows.Add([.. row]);
+        }
+
+        if (result.Streamed is { } streamed) await streamed.DisposeAsync().ConfigureAwait(false);
+        (result.Streamed, result.Buffered) = (null, [.. rows]);
+        TagCall(statement, result);
+    }
+
+    private static void TagCall(PgStatement statement, StatementResult result)
+    {
+        if (statement is not Read { IsCall: true }) return;
+        result.Tag = "CALL";
+        if (result.Columns is []) (result.Columns, result.Buffered) = (null, []);
     }
 
     private static async ValueTask<StatementResult> ExplainAsync(PgPrepared prepared, object?[] values, StatementResult result)

@@ -39,7 +39,7 @@ internal sealed class PgContext(ISqlHost? host, PgSettings settings, DateTimeOff
     /// <summary>The names of the session's open cursors.</summary>
     public IEnumerable<string> Cursors { get; init; } = [];
 
-    public PendingRows Pending { get; init; } = PendingRows.None;
+    public PendingRows Pending { get; set; } = PendingRows.None;
 
     /// <summary>Null: the statement belongs to no session.</summary>
     public ISessionControl? Sessions { get; init; }

@@ -89,6 +89,9 @@ internal sealed record PgSettings(string User, string Database)
         ["xmloption"] = ("content", null),
     };
 
+    /// <summary>Differs from <see cref="User"/> within a SECURITY DEFINER function.</summary>
+    public string CurrentUser { get => field ?? User; init; }
+
     public int ProcessId { get; init; }
 
     /// <summary>Returns the ID of the session's current transaction, given its start time.</summary>

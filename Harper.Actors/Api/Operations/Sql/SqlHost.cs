@@ -16,6 +16,9 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     private readonly ScratchFile _scratch = new(settings.ScratchFolder);
     private ReadSlices _slices = session.Slices(CancellationToken.None);
     private CancellationToken _cancellation;
+    private SqlHost? _viewOwner;
+    private int _viewUsers = 1;
+    private bool _isDisposed;
 
     public static SqlHost Of(string text, SqlTarget? target, DataAccess data, Caller caller, SqlSettings settings)
     {
@@ -126,7 +129,24 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
         watched?.End();
         _scratch.Dispose();
         Memory.Dispose();
+        if (_isDisposed && _viewUsers > 0) return;
+        _isDisposed = true;
+        ReleaseViews();
+    }
+
+    /// <summary>Reads the snapshot of another statement, which stays open until both have ended.</summary>
+    public void ReadSnapshotOf(SqlHost owner)
+    {
+        (_viewOwner, session.ViewOwner, session.PendingSchema) = (owner, owner.Session, owner.Session.PendingSchema);
+        owner._viewUsers++;
+    }
+
+    private void ReleaseViews()
+    {
+        if (--_viewUsers > 0) return;
         session.Dispose();
+        _viewOwner?.ReleaseViews();
+        _viewOwner = null;
     }
 
     private TableAccess Open(DatabaseName database, TableName table) =>

@@ -33,6 +33,9 @@ internal sealed class StatementState(SqlRun run)
     /// <summary>How many volatile calls have been bound so far.</summary>
     public int VolatileCalls { get; set; }
 
+    /// <summary>How many of them are calls of user-defined functions.</summary>
+    public int CallsWithSideEffects { get; set; }
+
     /// <summary>All stored tables that the statement reads.</summary>
     public List<BoundTable> Tables { get; } = [];
 

@@ -19,7 +19,8 @@ internal sealed class SubSelect : ILateValue
     private readonly OuterValues _outer;
     private readonly RowSource _rows;
     private readonly Func<SubAnswer> _begin;
-    private readonly int _compared;
+    private readonly AwaitedCall? _function;
+    private readonly int _compared, _at;
     private object?[] _wanted = [];
     private long _bytes;
 
@@ -29,7 +30,7 @@ internal sealed class SubSelect : ILateValue
         _state.CountParts(at, Parts);
         var checksWords = query.Kind == SubQueryKind.Any || (query.Kind != SubQueryKind.Exists && (binder.IsWrite || binder.Scope.ChecksWords));
         var inner = binder.Scope with { Outer = _outer, Recurring = null, ChecksWords = checksWords };
-        var volatileCalls = _state.VolatileCalls;
+        var (volatileCalls, sideEffects) = (_state.VolatileCalls, _state.CallsWithSideEffects);
         _rows = SelectBinder.RowsOf(Bare(Query = query), inner, ignoresOrder: query.Kind != SubQueryKind.List, isProbed: query.Kind == SubQueryKind.Exists);
         IsVolatile = _state.VolatileCalls > volatileCalls && _outer.Arguments.Count > 0;
         var wanted = Math.Max(1, _compared);
@@ -44,6 +45,26 @@ internal sealed class SubSelect : ILateValue
         Column = query.Kind == SubQueryKind.Value ? _rows.Columns[0]
             : new SourceColumn("") { Elements = query.Kind == SubQueryKind.List ? _rows.Columns[0].Time : TimeKind.None };
         IsForEachRow = _outer.Arguments.Exists(argument => argument.Parts().Any(part => part is Field));
+
+        // It still runs only once, but not in a branch of CASE that is never taken.
+        IsForEachRow |= _state.CallsWithSideEffects > sideEffects && query.Kind is SubQueryKind.Value or SubQueryKind.Exists;
+    }
+
+    private SubSelect(int at, AwaitedCall function, Expression[] arguments, ColumnBinder binder)
+    {
+        (_state, _outer, _function) = (binder.Scope.State, new OuterValues(binder, 0), function);
+        _outer.Arguments.AddRange(arguments);
+        _rows = function.RowsFor(_outer);
+        Query = new SubQuery(new SelectStatement([], [], null), SubQueryKind.Value);
+        _begin = () => SubAnswer.Begin(at, Query, [], _state.Kept);
+        (Column, IsVolatile, _at) = (_rows.Columns[0], function.IsVolatile, at);
+        IsForEachRow = !function.IsEager || arguments.SelectMany(argument => argument.Parts()).Any(DependsOnRow);
+        if (!IsVolatile) return;
+        _state.VolatileCalls++;
+        _state.CallsWithSideEffects++;
+        _state.Run.TakesLocks = true;
+
+        static bool DependsOnRow(Expression part) => part is Field or Call { Detail: SubSelect { IsForEachRow: true } } || Formulas.IsVolatile(part);
     }
 
     /// <summary>It takes values from the row. Otherwise it runs before its SELECT is planned.</summary>
@@ -74,8 +95,8 @@ internal sealed class SubSelect : ILateValue
     /// <summary>The answer of a sub-select that is not for each row, once <see cref="PrepareAsync"/> has run.</summary>
     public SubAnswer? Answer { get; private set; }
 
-    public IEnumerable<object?[]> Steps =>
-        _rows.Steps.Append(["sub-select", null, _outer.Arguments.Count == 0 ? "once, before the plan is chosen" : "for each outer value"]);
+    public IEnumerable<object?[]> Steps => _function is not null ? []
+        : _rows.Steps.Append(["sub-select", null, _outer.Arguments.Count == 0 ? "once, before the plan is chosen" : "for each outer value"]);
 
     /// <param name="compared">They are bound, and are replaced by the form in which they are compared.</param>
     public static Call Bind(int at, SubQuery query, Expression[] compared, ColumnBinder binder, int visible)
@@ -83,6 +104,15 @@ internal sealed class SubSelect : ILateValue
         var bound = new SubSelect(at, query, compared, binder, visible);
         binder.SubSelects.Add(bound);
         return bound.Column.Describing(new Call(at, SubQuery.Name, [.. compared, .. bound._outer.Arguments]) { Detail = bound });
+    }
+
+    /// <summary>Equal calls share their results, but volatile ones only if they are copies of one call.</summary>
+    public static Call Bind(Call written, AwaitedCall function, Expression[] arguments, ColumnBinder binder)
+    {
+        var bound = binder.SubSelects.Find(known => known._function == function && (!function.IsVolatile || known._at == written.At)
+            && known._outer.Arguments.Zip(arguments).All(pair => pair.First.IsSameAs(pair.Second)));
+        if (bound is null) binder.SubSelects.Add(bound = new SubSelect(written.At, function, arguments, binder));
+        return new Call(written.At, SubQuery.Name, arguments) { Detail = bound, SqlType = written.SqlType };
     }
 
     public static bool IsNeededFor(Expression expression) => expression.Parts().Any(part => part is Call { Detail: SubSelect { IsForEachRow: true } });
@@ -119,7 +149,7 @@ internal sealed class SubSelect : ILateValue
         {
             await answer.FillAsync(_rows, _state).ConfigureAwait(false);
         }
-        catch (OperationError error) when (_state.Run.IsTyped && DeferredErrors.CanDefer(error))
+        catch (OperationError error) when (_state.Run.IsTyped && (DeferredErrors.CanDefer(error) || IsRaisedEarly(error)))
         {
             answer.Clear();
             answer = new SubAnswer.Failed(error, _state.Kept);
@@ -130,6 +160,8 @@ internal sealed class SubSelect : ILateValue
         _bytes += answer.Bytes;
         _answers[_wanted] = answer;
     }
+
+    private bool IsRaisedEarly(OperationError error) => _function is not null && !IsForEachRow && error.Sql is { State: not ['5', ..] };
 
     /// <summary>The asterisk after EXISTS reads no attribute.</summary>
     private static SelectStatement Bare(SubQuery query) => query.Kind == SubQueryKind.Exists

@@ -189,6 +189,8 @@ internal sealed class ColumnBinder
 
     private Expression Bind(Call written, List<SelectItem>? aliases, int? visible)
     {
+        if (written.Detail is AwaitedCall awaited)
+            return SubSelect.Bind(written, awaited, Array.ConvertAll(written.Arguments, value => Bind(value, aliases, visible)), this);
         if (written.Detail is null && !Formulas.Knows(written))
             throw _run.Text.Invalid(written.At, WindowCall.NeedsOver(written.Name) ? $"{written.Name} needs OVER (...)"
                 : Unsupported.Function(written.Name) ?? $"there is no function {written.Name}");

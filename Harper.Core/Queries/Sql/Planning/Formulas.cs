@@ -39,6 +39,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     public static bool IsVolatile(Expression expression) => expression switch
     {
         Call { Detail: SubSelect subquery } => subquery is { IsVolatile: true, IsForEachRow: true },
+        Call { Detail: AwaitedCall awaited } => awaited.IsVolatile,
         Call call => call.Definition is { IsVolatile: true },
         _ => false,
     };
@@ -47,7 +48,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     public static Volatility VolatilityOf(Expression expression) => expression.Parts().Max(part => part switch
     {
         _ when IsVolatile(part) => Volatility.Volatile,
-        Call { Detail: SubQuery or SubSelect } => Volatility.Stable,
+        Call { Detail: SubQuery or SubSelect or AwaitedCall } => Volatility.Stable,
         Call { Definition: { } function } => function.Volatility,
         _ => Volatility.Immutable,
     });

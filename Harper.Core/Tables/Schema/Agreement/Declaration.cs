@@ -123,5 +123,7 @@ internal sealed record ViewDeclaration(string Name, string Query) : Declaration(
 
     internal override string RowKey => $"view/{Name}";
 
+    internal override IEnumerable<string> RequiredRoutines => RoutineReferences.IdsIn(Query);
+
     internal sealed record Source(string Name, ImmutableArray<string> Columns);
 }

@@ -59,6 +59,10 @@ internal sealed record RoutineDeclaration(string Name, string Id) : Declaration(
     internal IEnumerable<RoutineParameter> Outputs => Parameters.Where(parameter => parameter.IsOutput);
 
     internal bool ReturnsTrigger => Result is { Name: "trigger", IsUserDefined: false };
+
+    internal string Kind => IsProcedure ? "procedure" : "function";
+
+    internal bool MayBeCalledBy(string? user) => Grantees is not { } grantees || (user is not null && (user == Owner || grantees.Contains(user)));
 }
 
 /// <param name="Name">Empty if it has none.</param>

@@ -43,7 +43,8 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     private PgWriteLocks WriteLocks => field ??= new(_locks, cancellation)
     {
-        KeepsAll = statement.LocksRows,
+        KeepsAll = statement.LocksRows || CallsRoutines,
+        AlwaysValidates = CallsRoutines,
         IsUpsert = statement is PgStatement.Insert { Conflict: not null },
     };
 
@@ -63,12 +64,20 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if ((beginsMoment && !_locks.Leases.CoverAll(new DatabaseName(_transaction.Settings.Database)))
             || statement is PgStatement.Read { UsesSequences: true })
             await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
+        if (CallsRoutines) await CatchUpForRoutinesAsync().ConfigureAwait(false);
         if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(isBlind).ConfigureAwait(false);
         if (statement is not PgStatement.Show) _transaction.NoteQuery();
     }
 
     /// <summary>For a statement that runs once, and sends its rows while they are read.</summary>
-    public PgContext ContextOf(SqlHost host) => _transaction.ContextOf(_host = host, this);
+    public PgContext ContextOf(SqlHost host)
+    {
+        var context = _transaction.ContextOf(_host = host, this);
+        if (session.Routines.Snapshot is not { } snapshot) return context;
+        if (host.Session.ViewOwner is null) host.ReadSnapshotOf(snapshot.Host);
+        context.Pending = snapshot.Pending;
+        return context;
+    }
 
     /// <summary>Runs the statement until it has met no outdated row. A run must have no lasting effect before it has all its locks.</summary>
     public Task<T> RunAsync<T>(Func<SqlHost, Task<Attempt<T>>> run) =>
@@ -87,10 +96,17 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
             {
                 attempt = await run(host).ConfigureAwait(false);
                 if (attempt.Restart is null && IsDeferred) await AskDeferredAsync([]).ConfigureAwait(false);
+                if (attempt.Restart is null) _outer?.EndAttempt(isUndone: false, isFinal: true);
                 return attempt;
+            }
+            catch (OperationError error) when (_outer is not null && error is { Status: 400, BlockedBy: null })
+            {
+                _outer.EndAttempt(isUndone: true, isFinal: true);
+                throw;
             }
             finally
             {
+                _outer?.EndAttempt(isUndone: true, isFinal: false);
                 if (attempt.Restart != RestartReason.SequenceConflict) host.Dispose();
             }
         }
@@ -115,6 +131,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
     public WriteDependencies? Track(WriteLowering plan, PgContext context)
     {
         _transaction.Isolation?.Admit(plan.Table);
+        session.Routines.RefuseDefinerWrite(plan.Table);
         _dependencies?.Dispose();
         var table = plan.Table.Definition;
         return _dependencies = table.IsAgreed ? new WriteDependencies(plan.Table.Database, context, table.Declaration is not null, plan.Schema) : null;
@@ -250,7 +267,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
     public async Task<bool> CallAsync(AdvisoryFunction function, long[] numbers)
     {
         // Such locks are counted, and no later run could take back what an earlier one has done.
-        if (function.IsForSession && _canRestart)
+        if (function.IsForSession && (_canRestart || session.Routines.MayBeRetried))
             throw PgError.NotServed($"{function.Name} in a statement that writes or locks rows", "give it a SELECT of its own");
         if (IsDeferred) await AskDeferredAsync([]).ConfigureAwait(false);
         var outcome = await _locks.CallAsync(function, numbers, cancellation).ConfigureAwait(false);
@@ -300,7 +317,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         // A rule by row may follow relationships to other tables.
         _onlyInserts = !needsMoment && _target is not null && session.Caller.Rules is null && _transaction.Pending.Schema is null
             && (IsOptimistic ? NarrowStatements.OnlyUpserts(statement, _target) : NarrowStatements.OnlyInserts(statement, _target)) && MayLock(_target);
-        if (!needsMoment && _target is not null && (_isByKey || _onlyInserts || (isBlind && relations.Count == 1)))
+        if (!needsMoment && !CallsRoutines && _target is not null && (_isByKey || _onlyInserts || (isBlind && relations.Count == 1)))
         {
             _isCurrent = false;
             return Task.CompletedTask;
@@ -308,7 +325,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
         if (_locks.Leases.AreInUse && IsCoveredByLeases(relations)) return Task.CompletedTask;
         if (named.OnlyReads is not { } database) return TryDefer(relations) ? Task.CompletedTask : LockTablesAsync(relations);
-        return hasMoment || _transaction.Settings.ReadsLocally ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
+        return hasMoment || _transaction.Settings.ReadsLocally || database == CaughtUp ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
     }
 
     private async Task LockTablesAsync(List<PgRelation?> relations)
@@ -342,6 +359,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
     private bool IsCoveredByLeases(List<PgRelation?> relations)
     {
         if (statement is PgStatement.Write || statement.LocksRows) return false;
+        if (relations.Exists(one => one is PgView view && view.Declared.RequiredRoutines.Any())) return false;
         var tables = relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).ToList();
         if (tables is not [{ Database: var database }, ..] || tables.Exists(table => table.Database != database)) return false;
         if (!relations.TrueForAll(one => one is PgTable || (one is PgView view && view.Home.Database == database.Value))) return false;

@@ -28,6 +28,9 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
     /// <summary>The statement also takes locks explicitly, and those may coincide with the locks of its writes.</summary>
     public bool KeepsAll { get; init; }
 
+    /// <summary>A function may have taken the locks of a run after the run had read its rows.</summary>
+    public bool AlwaysValidates { get; init; }
+
     /// <summary>The statement has an ON CONFLICT clause.</summary>
     public bool IsUpsert { get; init; }
 
@@ -53,6 +56,7 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
 
     public async Task AcquireAsync(WriteDependencies run)
     {
+        _mustValidate |= AlwaysValidates;
         var required = run.Locks;
         var wanted = required.ToRequest();
         ReleaseUnwanted(wanted);

@@ -22,6 +22,9 @@ internal interface IStatementLocks
     /// <summary>The row that the caller sees under the values of a unique index, which may be one that the transaction has written.</summary>
     KeyedRow? FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values);
 
+    /// <summary>Calls a routine as a part of the statement. A set is returned as a list.</summary>
+    ValueTask<object?> CallAsync(BoundRoutine routine, object?[] arguments, PgContext context);
+
     /// <param name="numbers">The one or two that name the lock.</param>
     Task<bool> CallAsync(AdvisoryFunction function, long[] numbers);
 }

@@ -30,6 +30,12 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     /// <summary>How many calls of advisory locks have been lowered. A condition with one must not be tested twice, since a session counts its locks.</summary>
     public int LockCalls { get; set; }
 
+    /// <summary>It has a call of a routine that is awaited, and so needs <see cref="PgContext.Locks"/> and the planner.</summary>
+    public bool AwaitsCalls { get; set; }
+
+    /// <summary>One of those routines is not self-contained.</summary>
+    public bool NestsStatements { get; set; }
+
     /// <summary>How many volatile calls have been lowered, including those in subqueries.</summary>
     public int VolatileCalls { get; private set; }
 

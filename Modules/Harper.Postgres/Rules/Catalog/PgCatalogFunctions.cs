@@ -14,7 +14,8 @@ internal static class PgCatalogFunctions
     private static IEnumerable<PgFunction> OfSession =>
     [
         Strict("version", "> text", _ => $"PostgreSQL {PgSettings.Version} (Harper for .NET)"),
-        Strict("current_user session_user current_role user", "> name", a => a.Context.Settings.User),
+        Strict("current_user current_role user", "> name", a => a.Context.Settings.CurrentUser),
+        Strict("session_user", "> name", a => a.Context.Settings.User),
         Strict("current_database current_catalog", "> name", a => a.Context.Settings.Database),
         Strict("current_schema", "> name", a => a.Context.Catalog.NamesOfPath.FirstOrDefault()),
         Strict("current_schemas", "bool > _name", a =>

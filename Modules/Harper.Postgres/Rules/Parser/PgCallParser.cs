@@ -26,7 +26,8 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
             case "normalize" or "rollup" or "cube" or "grouping":
                 throw PgError.NotServed(name.ToUpperInvariant(), at: at);
             default:
-                return Plain(at, name);
+                tokens.Calls.Add(Plain(at, name) with { Path = path });
+                return tokens.Calls[^1];
         }
     }
 

@@ -31,6 +31,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
     public PgStatement Next()
     {
         (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
+        tokens.Calls = [];
         return Statement();
     }
 
@@ -38,6 +39,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
     public PgStatement Query(Func<PgQueryParser, PgQuery> parse)
     {
         (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
+        tokens.Calls = [];
         return Whole(() => new Read(parse(_queries)));
     }
 
@@ -69,6 +71,8 @@ internal sealed class PgParser(PgTokens tokens, string text)
             Parameters = parameters,
             LocksRows = tokens.LocksRows,
             UsesSequences = tokens.UsesSequences,
+            Calls = tokens.Calls,
+            CallsRoutines = !tokens.Calls.TrueForAll(call => RoutineLookup.IsBuiltIn(call.Name)),
         };
     }
 

@@ -28,9 +28,19 @@ internal abstract record PgStatement
     /// <inheritdoc cref="PgTokens.UsesSequences"/>
     public bool UsesSequences { get; init; }
 
+    /// <inheritdoc cref="PgTokens.Calls"/>
+    public List<PgTerm.Function> Calls { get; init; } = [];
+
+    /// <summary>It calls a name that is not built in.</summary>
+    public bool CallsRoutines { get; init; }
+
     public sealed record Empty : PgStatement;
 
-    public sealed record Read(PgQuery Query) : PgStatement;
+    public sealed record Read(PgQuery Query) : PgStatement
+    {
+        /// <summary>It is CALL, which selects the output parameters of its procedure.</summary>
+        public bool IsCall { get; init; }
+    }
 
     public sealed record Explain(bool IsAnalyzed, PgStatement Inner) : PgStatement;
 

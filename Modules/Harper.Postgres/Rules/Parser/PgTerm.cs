@@ -69,6 +69,17 @@ internal abstract record PgTerm(int At)
         public PgTerm? Filter { get; init; }
 
         public PgWindow? Over { get; init; }
+
+        /// <summary>The name as it was written. Null for special syntax, which never means a user-defined function.</summary>
+        public PgName[]? Path { get; init; }
+
+        /// <summary>The names of the last arguments.</summary>
+        public List<string> ArgumentNames { get; init; } = [];
+
+        /// <summary>The last argument is an array that follows VARIADIC.</summary>
+        public bool IsVariadic { get; init; }
+
+        public bool IsProcedure { get; init; }
     }
 }
 

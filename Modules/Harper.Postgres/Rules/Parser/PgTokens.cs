@@ -50,6 +50,9 @@ internal sealed class PgTokens
     /// <summary>The statement calls <c>nextval</c> or another function of sequences.</summary>
     public bool UsesSequences { get; set; }
 
+    /// <summary>The function calls of the current statement.</summary>
+    public List<PgTerm.Function> Calls { get; set; } = [];
+
     /// <summary>The text is an expression that a table stores.</summary>
     public bool IsStored { get; init; }
 

@@ -7,7 +7,16 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="Result">
 /// Of one row. Several output parameters, or any of a procedure, make a record. A trigger function returns the row type of its table.
 /// </param>
-internal sealed record BoundRoutine(string Database, RoutineDeclaration Declaration, PgType[] Types, PgType Result);
+internal sealed record BoundRoutine(string Database, RoutineDeclaration Declaration, PgType[] Types, PgType Result)
+{
+    /// <summary>A strict function returns null, or no rows, for a null argument.</summary>
+    public bool IsSkippedFor(object?[] arguments)
+    {
+        for (var index = 0; Declaration.IsStrict && index < arguments.Length; index++)
+            if (arguments[index] is null && Declaration.Parameters[index].IsInput) return true;
+        return false;
+    }
+}
 
 /// <summary>One call of a routine. A composite value is an array of its fields.</summary>
 /// <param name="Arguments">One for each of <see cref="BoundRoutine.Types"/>, and null for output parameters.</param>

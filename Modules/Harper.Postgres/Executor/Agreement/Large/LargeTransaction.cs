@@ -182,6 +182,7 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
 
     private string? FindObstacle(IDatabaseHandle database, Caller caller)
     {
+        if (transaction.HasUnfinishedWrite) return "the function was called by an INSERT, UPDATE or DELETE";
         if (IntentPolicy.FindObstacle(caller.Rules, database.Engine.Catalog) is { } policy) return policy;
         if (transaction.Pending.Intents is not null) return null;
         if (!transaction.Pending.LoadedTables.IsEmpty) return "this transaction has rewritten a table for a bulk load";

@@ -1,0 +1,81 @@
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Connects a statement with the routines that it calls, and rolls back what they did when the statement is retried (ADR 53).</summary>
+internal sealed class OuterStatement(PgSession session, CancellationToken cancellation)
+{
+    /// <summary>No client can give a savepoint this name.</summary>
+    private const string Savepoint = "\0attempt";
+
+    private readonly PgTransaction _transaction = session.Transaction;
+    private readonly HashSet<(TableName, RecordKey)> _writtenByCalls = [];
+    private bool _isInAttempt;
+
+    /// <summary>The rows of the current attempt of a write. A volatile function sees them, and adds its own.</summary>
+    public PgRecords? Writes { get; set; }
+
+    public void BeginAttempt()
+    {
+        if (_isInAttempt) return;
+        _transaction.Save(Savepoint);
+        session.Routines.HoldNotices();
+        _isInAttempt = true;
+    }
+
+    /// <param name="isFinal">No retry follows, so the client gets the notices.</param>
+    public void EndAttempt(bool isUndone, bool isFinal)
+    {
+        Writes = null;
+        if (!_isInAttempt) return;
+        _isInAttempt = false;
+        _writtenByCalls.Clear();
+        if (isUndone) session.Audit.RollBack(_transaction.Release(Savepoint, isUndone: true, keepsLocks: true));
+        _transaction.Release(Savepoint, isUndone: false);
+        session.Routines.ReleaseNotices(areSent: isFinal);
+    }
+
+    /// <summary>The statement has computed its new values from the row as it was before the function changed it.</summary>
+    public void RefuseChangedByCall(TableName table, RecordKey key)
+    {
+        if (_writtenByCalls.Contains((table, key)))
+            throw PgError.Of("27000", "tuple to be updated was already modified by an operation triggered by the current command");
+    }
+
+    public async ValueTask<object?> CallAsync(BoundRoutine routine, object?[] arguments, PgContext context, DatabaseName? caughtUp)
+    {
+        var sequences = context.Sequences as SequenceCalls;
+        if (sequences is not null) await sequences.BeforeNestedAsync(cancellation).ConfigureAwait(false);
+        if (Writes is not null) _transaction.Define(Writes.Pending);
+        var wasUnfinished = _transaction.HasUnfinishedWrite;
+        _transaction.HasUnfinishedWrite |= Writes is not null;
+        try
+        {
+            using var rows = routine.Declaration.ReturnsSet ? new ResultSet(session.Parts.Data.Memory) : null;
+            var call = new RoutineCall(routine, arguments, context, cancellation) { ReturnNext = rows is null ? null : rows.Add };
+            var snapshot = routine.Declaration.Volatility == RoutineVolatility.Volatile ? null
+                : new StatementSnapshot((SqlHost)context.Host, context.Pending, caughtUp);
+            var result = await session.Routines.CallAsync(call, snapshot).ConfigureAwait(false);
+            sequences?.AfterNested();
+            if (Writes is not null) TakeBack(Writes);
+            return rows?.ToArray() ?? result;
+        }
+        finally
+        {
+            _transaction.HasUnfinishedWrite = wasUnfinished;
+        }
+    }
+
+    private void TakeBack(PgRecords writes)
+    {
+        var (before, after) = (writes.Pending, _transaction.Pending);
+        if (!ReferenceEquals(before.Schema?.Changes, after.Schema?.Changes))
+            throw PgError.NotServed("DDL in a function that an INSERT, UPDATE or DELETE calls", "call the function with SELECT");
+        foreach (var (write, _) in after.Writes.Take(after.Count - before.Count)) _writtenByCalls.Add((write.Table, write.Key));
+        writes.Pending = after;
+    }
+}
