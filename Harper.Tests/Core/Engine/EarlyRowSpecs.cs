@@ -1,6 +1,7 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
@@ -36,6 +37,41 @@ public sealed class EarlyRowSpecs : IDisposable
         using var view = _peer.Reopen().OpenView(_peer.Now);
         Assert.Empty(Declaring.Rows(view, view.Catalog.Find(Notes)!));
         Assert.Single(DisplacedTables.Alarms(view.Catalog));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_copying_node_should_refuse_writes_to_a_rewritten_table_only_until_its_log_has_the_declaration(bool copyBeganFirst)
+    {
+        var declaring = new Declaring(Guid.NewGuid());
+        List<CommitRequest.Remote> log = [];
+        var table = Declaring.Table("notes") with { Placement = TablePlacement.Ordinary };
+        Decide(Declaring.Changing(_leader.Engine.Catalog, schema => schema.With(table)).Writes);
+        var (begin, _, swapped) = Declaring.Staging(_leader.Engine.Catalog.Schema.Table("notes")!, Guid.NewGuid());
+        Decide([begin]);
+        Decide(Declaring.Changing(_leader.Engine.Catalog, schema => schema.With(swapped)).Writes);
+
+        var (source, vector) = (new NodeName("source"), _leader.Engine.Positions.Through);
+        var copy = new CopyCursor(source, Guid.NewGuid(), copyBeganFirst ? [] : vector, 0, null, default, 0, 0, false);
+        var rows = log.SelectMany(entry => entry.Transaction.Changes, (entry, change) => new CopiedChange(change, entry.Transaction.Stamp));
+        _peer.Commit<CommitResult.Applied>(new CommitRequest.CopyChunk([.. rows], copy));
+        var write = new CommitRequest.Local([Declaring.Put("notes", "a")], null);
+        Assert.Equal(copyBeganFirst, IsRefused());
+
+        _peer.Commit<CommitResult.Applied>(new CommitRequest.CopyComplete(copy, null) { Rest = new CopyRest(source, _leader.Now, vector) });
+        Assert.Equal(copyBeganFirst, IsRefused());
+
+        foreach (var entry in log) _peer.Commit<CommitResult.Applied>(entry);
+        _peer.Commit<CommitResult.Written>(write);
+
+        bool IsRefused() => _peer.Commit(write) is CommitResult.Rejected { Reason: CommitRejection.Overloaded };
+
+        void Decide(IEnumerable<LocalWrite> writes)
+        {
+            Assert.IsType<CommitResult.Written>(declaring.Decide(_leader.Engine, _leader.Commit, _leader.Now, [.. writes]));
+            log.AddRange(declaring.Decision!.CommitsFor(_leader.Engine.Catalog, 0)!.OfType<CommitRequest.Remote>());
+        }
     }
 
     public void Dispose()

@@ -1,3 +1,5 @@
+using Harper.Core.Agreement;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
@@ -15,8 +17,7 @@ internal static class EarlyRows
     /// <returns>False if it is a different table with the same name.</returns>
     public static bool TryAdopt(CommitGroup group, TableState table, TableDeclaration declared)
     {
-        var isPlain = declared.Placement == TablePlacement.Ordinary && declared.Life is { Stage: null, Renames: null };
-        if (!isPlain || !IsImplicit(table.Definition) || HasRowBefore(group, table, declared.Life.Began)) return false;
+        if (!CanAdopt(declared) || !IsImplicit(table.Definition) || HasRowBefore(group, table, declared.Life.Began)) return false;
 
         // The declaration adds the other columns, and builds its own indexes.
         var key = table.Definition.Find(table.Definition.PrimaryKey)! with { Name = declared.Key };
@@ -25,6 +26,24 @@ internal static class EarlyRows
         TableChanges.Become(group, table, table.Stored with { Declared = true });
         return true;
     }
+
+    /// <summary>Refuses a write whose rows could reach a peer before a declaration that cannot adopt them.</summary>
+    public static CommitResult.Rejected? RefuseWrite(ReplicationPositions positions, TableDefinition table)
+    {
+        if (positions is { Copy: null, Rest: null }) return null;
+        if (table.Declaration is not { Placement.IsByCluster: false, Life: var life } declared || CanAdopt(declared)) return null;
+
+        // A peer that lacks a declaration from before this node's copy is below the log's floor, and gets a full copy too.
+        var ordered = Math.Max(AgreedOrigin.LatestIn(positions.Through), AgreedOrigin.LatestIn(positions.Copy?.Vector ?? []));
+        var declaredAt = Math.Max(life.Began, Math.Max(life.SwappedAt, life.RenamedAt));
+        if (declaredAt <= ordered) return null;
+        var message = $"Table '{table.Name}' was created or rewritten while this node was copying the database. "
+            + "Retry when the copy is complete, or write on another node";
+        return new(CommitRejection.Overloaded, message);
+    }
+
+    private static bool CanAdopt(TableDeclaration declared) =>
+        declared.Placement == TablePlacement.Ordinary && declared.Life is { Stage: null, Renames: null };
 
     /// <summary>Tables of Harper and of version 0.1.0 have no creation time either, but they have a schema or timestamps.</summary>
     private static bool IsImplicit(TableDefinition table) =>

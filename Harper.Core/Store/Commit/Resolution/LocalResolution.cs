@@ -162,6 +162,7 @@ internal static class LocalResolution
                 admitted = (table, write.Form);
             }
 
+            if (!isDraft && EarlyRows.RefuseWrite(group.Positions, table.Definition) is { } early) return early;
             foreach (var guard in table.Guards)
                 if (guard.Admit(group, request, table.Definition, write, isDraft) is { } refused) return refused;
             if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })
