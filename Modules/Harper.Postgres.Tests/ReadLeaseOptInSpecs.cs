@@ -76,7 +76,8 @@ public sealed class ReadLeaseOptInSpecs(Regions regions) : IClassFixture<Regions
     {
         var (leader, follower, _) = await regions.RolesAsync();
         await leader.CallAsync(Deployment(readLeases: "false", replicated: true));
-        Assert.Contains(follower.Address, await ErrorOfAsync(leader, Deployment(readLeases: "true", replicated: false)));
+        for (var attempt = 0; attempt < 2; attempt++)
+            Assert.Contains(follower.Address, await ErrorOfAsync(leader, Deployment(readLeases: "true", replicated: false)));
         var repeat = new { operation = "set_read_leases", table = _table, enabled = true, replicated = false };
         Assert.Contains(follower.Address, await ErrorOfAsync(leader, repeat));
         Assert.Null(await ErrorOfAsync(leader, repeat with { replicated = true }));

@@ -41,7 +41,7 @@ internal sealed class DeployOperations(
     {
         var check = new FieldCheck(call.Fields);
         var needsAll = check.Flag("ignore_replication_errors") == false;
-        var leasedBefore = leases.LeasedTables();
+        var leasedBefore = leases.ConfirmedTables();
         Answer answer;
         try
         {

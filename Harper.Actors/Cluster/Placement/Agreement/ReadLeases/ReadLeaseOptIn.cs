@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
@@ -18,8 +19,13 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
 
     private static readonly TimeSpan PeerDeadline = TimeSpan.FromSeconds(20), ArrivalDeadline = TimeSpan.FromSeconds(5);
 
-    /// <summary>The leased tables of all databases.</summary>
-    public List<(DatabaseName Database, TableName Table)> LeasedTables() =>
+    private readonly ConcurrentDictionary<DatabaseName, bool> _lastConfirmationFailed = new();
+
+    /// <summary>The leased tables, except where a confirmation has failed, so that a repeated deployment asks the members again.</summary>
+    public List<(DatabaseName Database, TableName Table)> ConfirmedTables() =>
+        LeasedTables().FindAll(one => !_lastConfirmationFailed.GetValueOrDefault(one.Database));
+
+    private List<(DatabaseName Database, TableName Table)> LeasedTables() =>
     [
         .. from database in agreed.Parts.Databases.All
            from table in ReadLeaseOption.TablesOf(database.Engine.Catalog)
@@ -35,13 +41,15 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
     public async Task ConfirmAsync(DatabaseName database, IEnumerable<TableName> tables, CancellationToken cancellation)
     {
         var request = new { Operation, Database = database.Value, Tables = tables.Select(table => table.Value).ToList() };
-        if (await AskAllAsync(request, cancellation).ConfigureAwait(false) is not { } failures) return;
+        var failures = await AskAllAsync(request, cancellation).ConfigureAwait(false);
+        _lastConfirmationFailed[database] = failures is not null;
+        if (failures is null) return;
         var message = $"The change is stored, but read leases in '{database}' are not confirmed by {failures}. "
             + "Each of these nodes can serve stale reads until its describe_table shows read_leases";
         throw new OperationError(502, message).As(WriteCase.Committed);
     }
 
-    /// <summary>The same for all tables that have opted in since a call of <see cref="LeasedTables"/>.</summary>
+    /// <summary>The same for all tables that have opted in since a call of <see cref="ConfirmedTables"/>.</summary>
     public async Task ConfirmSinceAsync(List<(DatabaseName Database, TableName Table)> before, CancellationToken cancellation)
     {
         foreach (var added in LeasedTables().Except(before).GroupBy(one => one.Database, one => one.Table))
