@@ -39,6 +39,27 @@ public sealed class RoundSpecs
         Assert.NotNull(database.Engine.Catalog.Schema.Table("pets"));
     }
 
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, false)]
+    [InlineData(true, true, true)]
+    public async Task Only_a_leader_should_start_an_empty_database_from_entries_that_predate_its_vote(bool predatesVote, bool leads, bool applies)
+    {
+        using var source = new TestDatabase(withTable: false);
+        var declaring = new Declaring(Guid.NewGuid());
+        var origin = new Decision(DatabaseName.Data, default, declaring.Last, Guid.NewGuid().ToString("N"), 0).With([]);
+        declaring.Decide(source.Engine, source.Commit, source.Now, Changing(source.Engine.Catalog, schema => schema.With(Table("pets"))).Writes);
+
+        using var databases = new MemoryDatabases(TestDatabase.Self);
+        var database = databases.Open(DatabaseName.Data);
+        var decided = new DecidedChanges(database.Name, databases, () => { }, () => leads);
+        decided.Take(origin, predatesVote);
+        decided.Take(declaring.Decision!, predatesVote);
+        await decided.CatchUpAsync();
+
+        Assert.Equal(applies, database.Engine.Catalog.Schema.Table("pets") is not null);
+    }
+
     private sealed class AskedClock(Action first) : IClock
     {
         private Action? _first = first;

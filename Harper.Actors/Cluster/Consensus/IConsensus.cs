@@ -147,7 +147,8 @@ internal interface IAgreedMachine
 }
 
 /// <param name="Index">Rises with every entry, not by one, and also from a group to the one that an operator founds in its place.</param>
-internal readonly record struct AgreedEntry(long Index, long Term, ReadOnlyMemory<byte> Bytes);
+/// <param name="PredatesVote">The entry was appended before this node became a voter.</param>
+internal readonly record struct AgreedEntry(long Index, long Term, ReadOnlyMemory<byte> Bytes, bool PredatesVote = false);
 
 /// <summary>This node does not lead, and has changed nothing for the request.</summary>
 internal sealed class NotLeadingException() : Exception("this node does not lead");

@@ -71,13 +71,13 @@ internal sealed class Machines(VoterLog log, IReadOnlyDictionary<AgreedTopic, IA
 
     private async ValueTask ApplyAsync(List<LogEntry> entries, CancellationToken stopping)
     {
-        var first = _applied + 1;
+        var (first, voterSince) = (_applied + 1, log.VoterSince);
         for (var i = 0; i < entries.Count;)
         {
             var (head, run) = (entries[i], new List<AgreedEntry>());
             for (; i < entries.Count && entries[i].Kind == head.Kind; i++)
             {
-                run.Add(new AgreedEntry(first + i, entries[i].Term, entries[i].Bytes));
+                run.Add(new AgreedEntry(first + i, entries[i].Term, entries[i].Bytes, PredatesVote: first + i < voterSince));
                 _bytes += entries[i].Bytes.Length;
             }
 

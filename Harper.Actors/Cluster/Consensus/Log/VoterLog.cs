@@ -68,6 +68,17 @@ internal sealed class VoterLog
     /// <summary>Empty while a change of the voters is not committed.</summary>
     public ImmutableArray<Voter> SettledVoters => Locked(static log => log._voters[^1].Index <= log._committed ? log._voters[^1].Voters : []);
 
+    /// <summary>The first index since the snapshot at which this node is a voter; <see cref="long.MaxValue"/> if there is none.</summary>
+    public long VoterSince => Locked(static log =>
+    {
+        foreach (var (index, voters) in log._voters)
+        {
+            if (log.IsAmong(voters)) return index;
+        }
+
+        return long.MaxValue;
+    });
+
     public Seat Seat => Locked(static log => new Seat(log.Group, log.Life, log._run, log.Weight, log._began, log._committed, log.TermOf(log.End), log.End));
 
     private long End => _base.Index + _entries.Count;

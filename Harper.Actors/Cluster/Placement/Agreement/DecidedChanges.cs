@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Snapshots;
 using Harper.Core.Values;
@@ -30,6 +31,9 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     private (DatabaseCatalog? In, ImmutableArray<TableDrop> Of, ImmutableArray<TableDrop> Drops) _due;
     private long _waitingBytes;
 
+    /// <summary>The origin's first commit, if this node was no voter then. A follower takes it from a stream or a full copy (rule 39).</summary>
+    private Stamp _startBeforeVote;
+
     /// <summary>The database whose writer was last given all waiting decisions. Null if one of them did not fit it.</summary>
     private IDatabaseHandle? _fed;
     private volatile Task _applying = Task.CompletedTask;
@@ -51,12 +55,13 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     public ImmutableArray<TableDrop> LatestDrops => Drops is var all && all.Length > MostDrops ? all[..MostDrops] : all;
 
     /// <summary>Takes the next entry of the log, unless it builds on an older one than the last.</summary>
-    public void Take(Decision decision)
+    public void Take(Decision decision, bool predatesVote = false)
     {
         lock (_gate)
         {
             Leases = ReadLeaseRecord.In(decision) ?? Leases;
             if (decision.Basis != (_last?.Last ?? default)) return;
+            if (predatesVote && decision.Previous == 0 && decision.Last.Version > 0) _startBeforeVote = decision.Last;
             Note(decision);
             Add(decision);
         }
@@ -152,6 +157,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
 
             // A voter that has just become an edge must not store the rows of others. Its hubs send it its own.
             if (database.Engine.Positions.RowFilters is { IsEmpty: false } filters && filters.Any(each => each.Value.Edge != each.Key) && !leads()) return true;
+            if (first.Last == _startBeforeVote && !leads()) return true;
             if (SnapshotRules.DefersRaftEntries(database.Engine.Positions, first.Last.Origin)) return true;
             if (IsApplying) return false;
             var through = database.VersionOf(first.Last.Origin);

@@ -213,7 +213,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         foreach (var entry in entries)
         {
             var decision = Decision.Read(entry.Bytes);
-            Of(decision.Database).Take(decision);
+            Of(decision.Database).Take(decision, entry.PredatesVote);
         }
 
         foreach (var (_, decided) in _decided) decided.Apply();
