@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Status;
 using Harper.Actors.Postgres;
@@ -9,6 +10,7 @@ using Harper.Host.Configuration;
 using Harper.Host.Http;
 using Harper.Host.Modules;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace Harper.Host.Postgres;
 
@@ -82,6 +84,8 @@ internal sealed class PostgresPorts(HarperConfig config)
 
     private async Task ServeAsync(ConnectionContext connection, string? exceeded, bool isPrivate, Func<Task>? secure)
     {
+        // A connection that listens for notifications has no idle timeout.
+        connection.Features.Get<IConnectionSocketFeature>()?.Socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         var socket = new PgSocket(connection.Transport, isPrivate, secure, connection.ConnectionClosed)
         {
             Remote = RemoteOf(connection),

@@ -82,14 +82,19 @@ internal sealed class PgProbe(Socket socket) : IDisposable
         SendAsync(Message('P', "", sql, (short)0), Message('B', "", "", 0, (short)1, (short)1), Message('D', "P"), Message('E', "", 0), Message('S'));
 
     /// <summary>The answers until the server is ready or has closed the connection. Rows before an error are left out.</summary>
-    public async Task<string> SendAsync(params byte[][] messages)
+    public Task<string> SendAsync(params byte[][] messages) => ExchangeAsync(messages, int.MaxValue);
+
+    /// <summary>Waits for so many messages without sending any.</summary>
+    public Task<string> ReceiveAsync(int count = 1) => ExchangeAsync([], count);
+
+    private async Task<string> ExchangeAsync(byte[][] messages, int most)
     {
         var (lines, whole, head) = (new List<string>(), 0, new byte[5]);
         Notices.Clear();
         try
         {
             await _stream.WriteAsync(messages.SelectMany(message => message).ToArray());
-            while (head[0] != 'Z')
+            while (head[0] != 'Z' && lines.Count < most)
             {
                 await _stream.ReadExactlyAsync(head).AsTask().WaitAsync(Wait.Deadline);
                 var body = new byte[BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(1)) - 4];
@@ -134,6 +139,7 @@ internal sealed class PgProbe(Socket socket) : IDisposable
         'E' => "error " + (Complaint = Encoding.UTF8.GetString(message.Rest.Span).Replace('\0', ' ')).Split(' ')[2][1..],
         'Z' => $"ready {message.Letter()}",
         's' => "suspended",
+        'A' => $"notification {(message.Int32() == Key.Pid ? "own" : "other")} {message.Text()}={message.Text()}",
         _ => null,
     };
 }

@@ -1,7 +1,9 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Operations;
@@ -30,6 +32,8 @@ internal sealed record PgParts(
     public required Func<string, Caller?> FindUser { get; init; }
 
     public StatementCache Statements { get; } = new(Data.Databases);
+
+    public ConditionalWeakTable<IDatabaseHandle, NotificationFeed> NotificationFeeds { get; } = [];
 }
 
 /// <summary>What the host knows of one connection.</summary>

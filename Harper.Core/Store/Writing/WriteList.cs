@@ -125,6 +125,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
         {
             if (this[at].Table == last) continue;
 
+            // A notification belongs to no row.
+            if (this[at].Mode == WriteMode.Publish && this[at].Table == Schema.HiddenTables.Sequences) continue;
+
             // A SQL session applies the policy to its write intents, and no client can name their tables.
             if (Schema.HiddenTables.HoldsIntents(Schema.SchemaRow.SubjectOf(this[at].Table, this[at].Key))) continue;
             var rights = catalog.Find(last = this[at].Table) is { } table ? rules.On(catalog, table) : RowRights.None;

@@ -15,7 +15,7 @@ internal static class HiddenTables
     /// <summary>Has a row for each declaration.</summary>
     public static readonly TableName Schema = new("/schema");
 
-    /// <summary>Has a row for the counter of each sequence. It comes with <see cref="Schema"/>.</summary>
+    /// <summary>Has a row for the counter of each sequence, and its messages carry NOTIFY (ADR 56). It comes with <see cref="Schema"/>.</summary>
     public static readonly TableName Sequences = new("/sequences");
 
     /// <summary>Takes a stage for the table whose rows it gathers.</summary>

@@ -18,6 +18,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies, bool isLa
     public ValueTask<string> RunAsync(PgStatement statement) => statement switch
     {
         PgStatement.Set set => new(Set(set)),
+        NotificationCommand command => new(session.Notifications.Run(command)),
         PgStatement.Command { Tag: "COMMIT" or "ROLLBACK", Name: null } end => EndAsync(end.Tag == "COMMIT" && !_transaction.HasFailed),
         PgStatement.Command command => RunAsync(command.Tag, command.Name!),
         _ => new(""),
@@ -96,6 +97,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies, bool isLa
         }
 
         if (tag is "DISCARD ALL" or "RESET") ResetAll();
+        if (tag is "DISCARD ALL") session.Notifications.Run(new NotificationCommand("UNLISTEN", null));
         if (tag is "DISCARD ALL") _transaction.Locks.ReleaseAllOfSession();
         if (tag is "DISCARD ALL" or "DISCARD SEQUENCES") _transaction.Sequences.Discard();
         if (tag is "DISCARD ALL" or "DEALLOCATE ALL") session.ForgetAll();

@@ -8,6 +8,9 @@ namespace Harper.Actors.Postgres;
 /// <summary>Answers the messages of one client that has logged in: simple queries, and the steps of extended ones.</summary>
 internal sealed class PgConversation(PgServer server, PgChannel channel, PgSession session)
 {
+    /// <summary>A listener is silent by design, so only TCP keepalive detects a lost client. This is the longest wait of a timer.</summary>
+    private static readonly TimeSpan ListenerPatience = TimeSpan.FromDays(49);
+
     private readonly PgReplies _replies = channel.Replies;
     private readonly PgTransaction _transaction = session.Transaction;
     private readonly PgExecution _execution = new(session, channel);
@@ -30,6 +33,8 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
 
     private bool MayLeave => _isReady && !HoldsAnything;
 
+    private bool MayNotify => session.Notifications.IsListening && _isReady && !_transaction.IsInBlock;
+
     public static PgFarewell SentAway() => new("57P01", "terminating connection because the node stops or leaves its cluster: connect to another one");
 
     public async Task RunAsync()
@@ -38,6 +43,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         {
             session.RunNestedUtility = _execution.RunNestedAsync;
             channel.Ending = _ending.Token;
+            session.Notifications.Wake = () => Task.Run(channel.Wake);
             _replies.MinimumLevel = () => _transaction.Settings["client_min_messages"];
             _replies.Welcome(_transaction.Settings.ProcessId, Secret);
             await ReadyAsync().ConfigureAwait(false);
@@ -45,7 +51,13 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
             using var onLeave = _leaving.Token.Register(channel.Wake);
             while (true)
             {
-                while (_ahead is null && !channel.HasReceived) channel.Take(await ReceiveAsync().ConfigureAwait(false));
+                if (MayNotify) await NotifyAsync().ConfigureAwait(false);
+                if (_ahead is null && !channel.HasReceived)
+                {
+                    channel.Take(await ReceiveAsync().ConfigureAwait(false));
+                    if (!channel.HasReceived) continue;
+                }
+
                 var message = _ahead ?? await NextAsync().ConfigureAwait(false);
                 if (message.Kind == 'X') return;
                 if (_ending.IsCancellationRequested || (MayLeave && server.WhyNoClients is not null)) throw SentAway();
@@ -89,9 +101,18 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         End(isAtOnce: true);
     }
 
+    private async ValueTask NotifyAsync()
+    {
+        session.Notifications.EndIfMissed();
+        if (!session.Notifications.HasUnread) return;
+        await session.Notifications.DeliverAsync(channel).ConfigureAwait(false);
+        await channel.FlushAsync().ConfigureAwait(false);
+        if (session.Notifications.HasUnread) channel.Wake();
+    }
+
     private TimeSpan Patience()
     {
-        var patience = HoldsAnything ? server.Parts.Limits.Holding : server.Parts.Limits.Idle;
+        var patience = HoldsAnything ? server.Parts.Limits.Holding : MayNotify ? ListenerPatience : server.Parts.Limits.Idle;
         var own = _transaction.IsInBlock ? _transaction.Settings.Timeout("idle_in_transaction_session_timeout") : null;
         return own < patience ? own.Value : patience;
     }
@@ -152,6 +173,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         if (!_transaction.IsInBlock) await _transaction.DiscardStagesAsync().ConfigureAwait(false);
         await _transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
         session.Activity.BecomeIdle(_transaction);
+        if (MayNotify) await session.Notifications.DeliverAsync(channel).ConfigureAwait(false);
         _replies.Ready(_transaction.HasFailed ? 'E' : _transaction.IsInBlock ? 'T' : 'I');
         await channel.FlushAsync().ConfigureAwait(false);
     }

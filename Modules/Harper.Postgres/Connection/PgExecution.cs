@@ -27,7 +27,8 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     {
         var statement = portal.Prepared.Statement;
         await AdmitAsync(statement).ConfigureAwait(false);
-        if (statement is Set or Command or Empty) return await new PgCommands(session, _replies, isLast).RunAsync(statement).ConfigureAwait(false);
+        if (statement is Set or Command or Empty or NotificationCommand)
+            return await new PgCommands(session, _replies, isLast).RunAsync(statement).ConfigureAwait(false);
         if (statement is not (Read or Write or Execute or Show or Explain or CopyOut))
             return await RunUtilityAsync(portal, most, isLast).ConfigureAwait(false);
         var sent = await SendAsync(portal, portal, most, isLast).ConfigureAwait(false);
@@ -43,7 +44,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
             throw PgError.NotServed("a transaction command in this place"),
         Command { Tag: "DISCARD ALL" or "CLOSE CURSOR" or "CLOSE CURSOR ALL" or "RESET" } command =>
             throw PgError.NotServed($"{(command.Tag == "RESET" ? "RESET ALL" : command.Tag)} in a function"),
-        Set or Command or Empty => new PgCommands(session, _replies, isLast: false).RunAsync(portal.Prepared.Statement),
+        Set or Command or Empty or NotificationCommand => new PgCommands(session, _replies, isLast: false).RunAsync(portal.Prepared.Statement),
         _ => RunUtilityAsync(portal, long.MaxValue, isLast: false),
     };
 

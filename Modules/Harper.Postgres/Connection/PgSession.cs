@@ -25,7 +25,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public Caller Caller { get; set; } = caller;
 
-    public PgTransaction Transaction => field ??= new(parts, settings) { Cursors = _portals.Keys, Sessions = Control };
+    public PgTransaction Transaction => field ??= new(parts, settings) { Cursors = _portals.Keys, Sessions = Control, Notifications = Notifications };
 
     public required IPEndPoint Remote { get; init; }
 
@@ -33,6 +33,8 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public required Action<string> Warn { get; init; }
 
     public SessionActivity Activity { get; } = new(parts.Sql.Time);
+
+    public SessionNotifications Notifications => field ??= new(this);
 
     public SessionControl Control => field ??= new(this);
 
@@ -247,6 +249,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public async ValueTask DisposeAsync()
     {
         _onClose?.Unregister();
+        Notifications.SetChannels([]);
         Transaction.RollBack();
         Audit.RollBack();
         Transaction.Locks.ReleaseAllOfSession();

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Actors.Agreement;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
@@ -10,6 +11,7 @@ using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Postgres;
 
@@ -38,6 +40,15 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     /// <inheritdoc cref="PgContext.Sessions"/>
     public ISessionControl? Sessions { get; init; }
+
+    /// <summary>Null if the transaction belongs to no session.</summary>
+    public SessionNotifications? Notifications { get; init; }
+
+    public PendingNotifications PendingNotifications
+    {
+        get => _now.Notifications;
+        set => _now = ReferenceEquals(value, _now.Notifications) ? _now : _now with { Notifications = value };
+    }
 
     public PgLocks Locks => field ??= new(parts, this);
 
@@ -71,7 +82,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public PendingRows Pending => _now.Pending;
 
-    public long Bytes => Pending.Bytes + _repeatedBytes;
+    public long Bytes => Pending.Bytes + _repeatedBytes + PendingNotifications.MemoryBytes;
 
     /// <summary>False: it ends with its query, or at the next Sync.</summary>
     public bool IsInBlock { get; set; }
@@ -83,8 +94,16 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public static OperationError Overtaken() =>
         PgError.Of("40001", "could not serialize access due to concurrent update: nothing was written, so repeat the transaction");
 
-    public PgContext ContextOf(ISqlHost host, IStatementLocks? locks = null) =>
-        new(host, Settings, Began) { Pending = Pending, Set = Set, Locks = locks, Counters = Sequences, Cursors = Cursors, Sessions = Sessions };
+    public PgContext ContextOf(ISqlHost host, IStatementLocks? locks = null) => new(host, Settings, Began)
+    {
+        Pending = Pending,
+        Set = Set,
+        Locks = locks,
+        Counters = Sequences,
+        Cursors = Cursors,
+        Sessions = Sessions,
+        Notifications = Notifications,
+    };
 
     /// <param name="value">Null: the one that the session began with.</param>
     public string Set(string name, string? value, bool isLocal)
@@ -99,7 +118,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     }
 
     public void Set(Func<PgSettings, PgSettings> change, bool isLocal) =>
-        _now = new State(Pending, change(Settings), isLocal ? _now.Lasting : change(_now.Lasting));
+        _now = _now with { Settings = change(Settings), Lasting = isLocal ? _now.Lasting : change(_now.Lasting) };
 
     /// <summary>Its writes would not meet the same modes if they ran again.</summary>
     public void SetConstraints(DeferredChecks deferred) => (_now, _repeated) = (_now with { Pending = Pending with { Deferred = deferred } }, null);
@@ -169,7 +188,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public async Task<PgWritten> WriteAsync(PgWrite write, bool isLast, CancellationToken cancellation)
     {
         await Large.SpillIfFullAsync(write.Caller, isSavepoint: false, cancellation).ConfigureAwait(false);
-        var isAlone = isLast && !IsInBlock && !Pending.HasChanges && !Settings.ReadsOneMoment;
+        var notifications = PendingNotifications;
+        var isAlone = isLast && !IsInBlock && !Pending.HasChanges && notifications.IsEmpty && !Settings.ReadsOneMoment;
         PendingRows pending;
         PgWritten told;
         try
@@ -178,15 +198,18 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         }
         catch (BufferExceededException large)
         {
+            PendingNotifications = notifications;
             return await write.RunLargeAsync(large.Table, cancellation).ConfigureAwait(false);
         }
         catch (PgLoad.NeededException large)
         {
+            PendingNotifications = notifications;
             return await write.LoadAsync(large.Table, cancellation).ConfigureAwait(false);
         }
 
         _now = _now with { Pending = pending };
         if (_repeated?.Count == MostRepeated || !pending.UncheckedTables.IsEmpty) _repeated = null;
+        if (!ReferenceEquals(notifications, PendingNotifications)) _repeated = null;
         _repeated?.Add((write, told));
         _repeatedBytes = _repeated is null ? 0 : _repeatedBytes + write.Bytes + SqlValue.Size(told.Rows, depth: -2);
         return told;
@@ -223,17 +246,21 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>The transaction ends, whatever comes of it.</summary>
     public async ValueTask CommitAsync(Caller caller)
     {
+        ImmutableList<string>? channels = null, committed = null;
         try
         {
             Locks.RefuseLost();
             _savepoints.Clear();
             if (Pending.HasChanges) await Large.PrepareCommitAsync(caller).ConfigureAwait(false);
-            if (Pending.HasChanges) await CommitChangesAsync(caller).ConfigureAwait(false);
+            if ((channels = PendingNotifications.Channels) is not null) await Notifications!.PrepareListeningAsync(channels).ConfigureAwait(false);
+            if (Pending.HasChanges || !PendingNotifications.Outgoing.IsEmpty) await CommitChangesAsync(caller).ConfigureAwait(false);
+            committed = channels;
             _before = new State(PendingRows.None, _now.Lasting, _now.Lasting);
         }
         finally
         {
             RollBack();
+            if (channels is not null) Notifications!.SetChannels(committed);
         }
     }
 
@@ -241,16 +268,21 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <param name="cancellation">Ends only a wait for locks.</param>
     public async Task<Stamp> StoreAsync(PendingRows pending, Caller caller, bool isOptimistic, CancellationToken cancellation = default)
     {
-        if ((pending.Schema?.Database ?? pending.First?.Database) is not { } name) return default;
+        LocalWrite? notifying = PendingNotifications.Outgoing.IsEmpty ? null : await Notifications!.PrepareWriteAsync(pending).ConfigureAwait(false);
+        var target = notifying is null ? pending.Schema?.Database ?? pending.First?.Database : new DatabaseName(Settings.Database);
+        if (target is not { } name) return default;
         var (writes, database) = parts.Data.Writes.Begin(name, 404);
         foreach (var write in pending.Schema?.Changes.Writes ?? []) writes.Add(write);
         if (pending.Schema is var (_, changes) && database.Engine.Catalog is var stored)
             foreach (var write in Sequences.WritesOfCommit(stored.Schema, changes.Over(stored.Schema))) writes.Add(write);
         foreach (var (write, sent) in pending.Writes.Reverse()) writes.Add(write, sent);
+        if (notifying is { } message) writes.Add(message);
         try
         {
             var commit = new LockRequest(LockStep.Commit) { IsOptimistic = isOptimistic, UncheckedTables = [.. pending.UncheckedTables] };
-            return await Locks.CommitAsync(caller, database, writes, commit, cancellation).ConfigureAwait(false);
+            var stamp = await Locks.CommitAsync(caller, database, writes, commit, cancellation).ConfigureAwait(false);
+            PendingNotifications = PendingNotifications.None;
+            return stamp;
         }
         catch (OperationError broken) when (broken is { Status: 412, Violation: { Kind: ViolationKind.HasChildren } unseen } && LacksRowsOf(unseen.Table))
         {
@@ -309,5 +341,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     }
 
     /// <param name="Lasting">The settings without those of SET LOCAL.</param>
-    private sealed record State(PendingRows Pending, PgSettings Settings, PgSettings Lasting);
+    private sealed record State(PendingRows Pending, PgSettings Settings, PgSettings Lasting)
+    {
+        public PendingNotifications Notifications { get; init; } = PendingNotifications.None;
+    }
 }

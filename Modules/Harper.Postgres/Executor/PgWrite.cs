@@ -130,6 +130,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             Locks = locks,
             Sequences = _sequences,
             Counters = session.Transaction.Sequences,
+            Notifications = session.Notifications,
         };
         ReleaseBound();
         _bound = await session.Parts.Statements.BindAsync(prepared, session, context, values).ConfigureAwait(false);

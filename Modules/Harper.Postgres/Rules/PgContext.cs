@@ -44,6 +44,9 @@ internal sealed class PgContext(ISqlHost? host, PgSettings settings, DateTimeOff
     /// <summary>Null: the statement belongs to no session.</summary>
     public ISessionControl? Sessions { get; init; }
 
+    /// <inheritdoc cref="Sessions"/>
+    public ISessionNotifications? Notifications { get; init; }
+
     /// <summary>The sessions and locks of the cluster. A statement fetches them once, so that its joins agree.</summary>
     public Task<ClusterActivity> Activity => field ??= Sessions?.ReadAsync() ?? throw PgError.NotServed("reading sessions in this place");
 

@@ -29,7 +29,8 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
 
     /// <summary>Whether a proposal may move or end a counter.</summary>
     public static bool Concerns(Proposal proposal) =>
-        proposal.IsDrop || proposal.ChangesSchema || proposal.Request.Writes.Any(write => write.Table == HiddenTables.Sequences);
+        proposal.IsDrop || proposal.ChangesSchema
+        || proposal.Request.Writes.Any(write => write.Table == HiddenTables.Sequences && write.Mode != WriteMode.Publish);
 
     /// <summary>What a proposal draws; null: it does something else.</summary>
     public static (SequenceDeclaration Sequence, int Count)? DrawnBy(Proposal proposal) =>

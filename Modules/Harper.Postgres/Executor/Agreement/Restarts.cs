@@ -66,8 +66,10 @@ internal static class Restarts
         var (restarts, duplicates, pauseMs) = (0, 0, 1);
         RestartReason? reason = null;
         var first = began;
+        var notifications = transaction.PendingNotifications;
         while (true)
         {
+            if (reason is not null) transaction.PendingNotifications = notifications;
             try
             {
                 (var result, reason) = await attempt(reason).ConfigureAwait(false);

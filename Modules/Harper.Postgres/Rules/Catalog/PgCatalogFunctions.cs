@@ -22,6 +22,7 @@ internal static class PgCatalogFunctions
             a[0] is true ? a.Context.Catalog.NamesOfPath.Prepend(PgCatalog.Own).Distinct() : a.Context.Catalog.NamesOfPath),
         Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]),
         Lax("set_config", "text text bool > text", a => a.Context.Set!(a.Text(0), a[1] as string, a[2] is true)) with { Volatility = Volatility.Volatile },
+        .. NotificationFunctions.All,
         Strict("pg_backend_pid", "> int4", a => a.Context.Settings.ProcessId),
         Strict("pg_is_in_recovery pg_is_wal_replay_paused", "> bool", _ => false),
         Strict("pg_my_temp_schema", "> oid", _ => 0),

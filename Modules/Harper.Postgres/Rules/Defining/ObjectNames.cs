@@ -58,5 +58,5 @@ internal static class ObjectNames
         return middle.Length == 0 ? $"{Cut(first, one)}_{label}" : $"{Cut(first, one)}_{Cut(middle, other)}_{label}";
     }
 
-    private static string Cut(string name, int bytes) => string.Concat(name.EnumerateRunes().TakeWhile(letter => (bytes -= letter.Utf8SequenceLength) >= 0));
+    public static string Cut(string name, int bytes) => string.Concat(name.EnumerateRunes().TakeWhile(letter => (bytes -= letter.Utf8SequenceLength) >= 0));
 }

@@ -8,7 +8,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
 {
     private static readonly string[] Refused =
     [
-        "grant", "revoke", "listen", "notify", "call", "refresh materialized view",
+        "grant", "revoke", "call", "refresh materialized view",
         "cluster", "load", "import foreign schema", "reassign owned", "security label",
     ];
 
@@ -18,7 +18,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
         RefuseOthers();
         var word = tokens.TakeAny(
             "begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release", "set", "reset", "show", "discard", "deallocate", "close", "fetch",
-            "move", "unlisten");
+            "move", "listen", "unlisten", "notify");
         if (word is "begin" or "start" or "commit" or "end" or "rollback" or "abort") tokens.TakeAny("work", "transaction");
         tokens.Refuse("and chain", "send BEGIN again");
         tokens.Refuse("prepared", name: "COMMIT PREPARED or ROLLBACK PREPARED");
@@ -38,7 +38,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
                 tokens.Take("all") || tokens.Take("prepare", "all") ? new Command("DEALLOCATE ALL") : new Command("DEALLOCATE", NameAfter("prepare")),
             "close" => tokens.Take("all") ? new Command("CLOSE CURSOR ALL") : new Command("CLOSE CURSOR", tokens.Name().Value),
             "fetch" or "move" => Fetching(word == "move"),
-            "unlisten" => new Command("UNLISTEN", tokens.Take().Value),
+            "listen" or "unlisten" or "notify" => NotificationCommand.Parse(word, tokens),
             _ => null,
         };
     }

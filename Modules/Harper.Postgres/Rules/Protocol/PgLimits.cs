@@ -20,6 +20,15 @@ internal sealed record PgLimits
     /// <summary>Of those that outlast a transaction. Each request for a lock names them all.</summary>
     public const int AdvisoryLocks = 1000;
 
+    /// <summary>On which one connection listens.</summary>
+    public const int Channels = 10_000;
+
+    /// <summary>The notifications of one transaction, which must fit into a Raft entry with its buffered writes.</summary>
+    public const int NotificationBytes = 8 << 20;
+
+    /// <summary>How far a listener may fall behind.</summary>
+    public const int NotificationQueueBytes = 32 << 20;
+
     /// <summary>How long a statement waits for a lock if it has no <c>lock_timeout</c>.</summary>
     public TimeSpan LockWait { get; init; } = TimeSpan.FromMinutes(10);
 

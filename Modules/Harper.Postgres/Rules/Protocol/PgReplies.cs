@@ -42,6 +42,8 @@ internal sealed class PgReplies
 
     public void Parameter(string name, string value) => End(Text(Text(Begin('S'), name), value));
 
+    public void Notification(int process, string channel, string payload) => End(Text(Text(Begin('A').UInt32((uint)process), channel), payload));
+
     public void Ready(char state) => End(Begin('Z').Byte((byte)state));
 
     public void Complete(string tag) => End(Text(Begin('C'), tag));

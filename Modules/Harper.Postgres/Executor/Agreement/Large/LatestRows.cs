@@ -34,7 +34,12 @@ internal sealed class LatestRows : IDisposable
         Host = SqlHost.Of(scope.Text, null, scope.Parts.Data, scope.Caller, scope.Parts.Sql);
         Host.Session.PendingSchema = pending.Schema;
         Host.Begin(scope.Cancellation);
-        Context = new PgContext(Host, scope.Transaction.Settings, scope.Transaction.Began) { Pending = pending, Sequences = sequences };
+        Context = new PgContext(Host, scope.Transaction.Settings, scope.Transaction.Began)
+        {
+            Pending = pending,
+            Sequences = sequences,
+            Notifications = scope.Transaction.Notifications,
+        };
         Constraints = new PgConstraints(scope.Parts, scope.Database.Name, Context, sequences);
         Constraints.Rows.MayRepeatRows = true;
         _view = Host.Scope.ViewWithHiddenRows(scope.Database.Name);
