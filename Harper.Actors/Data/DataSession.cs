@@ -476,10 +476,12 @@ public sealed class DataSession : IDisposable, IQueryScope
         if (ViewOwner is not null) return ViewOwner.ViewOf(database);
         if (_views.TryGetValue(database.Name, out var view)) return view;
         view = Snapshot?.ViewOf(database) ?? database.OpenView();
+        if (Snapshot is not null && ChangesOf(database) is { } changes && changes.Staged.Any())
+            view = new StagedView(view, _intentSource = database.OpenView(), changes);
         if (ChangesOf(database)?.Intents is { Live.IsEmpty: false } own)
         {
             // The snapshot of a transaction is older than its intents.
-            _intentSource = Snapshot is null ? null : database.OpenView();
+            _intentSource ??= Snapshot is null ? null : database.OpenView();
             view = new IntentView(view, _intentSource ?? view, own.Live);
         }
 

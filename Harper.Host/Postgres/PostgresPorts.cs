@@ -45,7 +45,12 @@ internal sealed class PostgresPorts(HarperConfig config)
     public void Serve(ModuleContext node, ClusterSessions sessions)
     {
         var idle = TimeSpan.FromMilliseconds(Math.Clamp(config.Get<TimeSpan>(ConfigCatalogue.PostgresIdle).TotalMilliseconds, 1000, int.MaxValue));
-        var limits = new PgLimits { Idle = idle, Statement = config.Get<TimeSpan>(ConfigCatalogue.PostgresStatementTimeout) };
+        var limits = new PgLimits
+        {
+            Idle = idle,
+            Statement = config.Get<TimeSpan>(ConfigCatalogue.PostgresStatementTimeout),
+            Connections = (int)config.Get<long>(ConfigCatalogue.PostgresConnections),
+        };
 
         // On these ports only statement_timeout limits a read.
         var data = node.Data.With(node.Data.Settings with { ReadDeadline = TimeSpan.MaxValue });

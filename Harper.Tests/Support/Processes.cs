@@ -24,10 +24,10 @@ internal static class Processes
 
     /// <summary>The folder into which <c>Harper.Tests/NAME/install.sh</c> installs. There is no run without it, because a skipped spec proves nothing.</summary>
     /// <param name="name">A folder of Harper.Tests, or a full path.</param>
-    public static string InstallationOf(string name)
+    public static string InstallationOf(string name, params string[] arguments)
     {
         var script = Path.Combine(Repository.Root, "Harper.Tests", name, "install.sh");
-        using var install = Process.Start(new ProcessStartInfo(script) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var install = Process.Start(new ProcessStartInfo(script, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var said = install.StandardError.ReadToEndAsync();
         var folder = install.StandardOutput.ReadToEnd().Trim();
         install.WaitForExit();

@@ -148,7 +148,7 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
-    public async Task Repeatable_read_should_lose_no_update_of_an_altered_table_and_only_commit_after_a_rewrite()
+    public async Task Repeatable_read_should_lose_no_update_of_an_altered_table_and_keep_its_snapshot_after_a_rewrite()
     {
         using PgProbe probe = await LogInAsync(_node.Address), other = await LogInAsync(_node.Address);
         await probe.AskAsync("CREATE TABLE purse (id int PRIMARY KEY, n int); INSERT INTO purse VALUES (1, 0)");
@@ -156,7 +156,13 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
         await other.AskAsync("UPDATE purse SET n = n + 10 WHERE id = 1");
         Assert.Equal("ALTER TABLE; error 40001; ready E", await probe.AskAsync("ALTER TABLE purse ADD a int; UPDATE purse SET n = n + 1 WHERE id = 1"));
         await probe.AskAsync("ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-        Assert.Equal("ALTER TABLE; error 0A000; ready E", await probe.AskAsync("ALTER TABLE purse ADD b int DEFAULT 1; TABLE purse"));
+        await other.AskAsync("UPDATE purse SET n = 20; CREATE TABLE coin AS SELECT 1 AS worth");
+        Assert.Equal("ALTER TABLE; error 40001; ready E", await probe.AskAsync("ALTER TABLE purse ADD b int DEFAULT 1; TABLE purse"));
+        await probe.AskAsync("ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+        await other.AskAsync("UPDATE coin SET worth = 2");
+        await probe.AskAsync("ALTER TABLE purse ADD b int DEFAULT 5");
+        Assert.Contains("; 20|5|1; ", await probe.AskAsync("SELECT n, b, worth FROM purse, coin"), StringComparison.Ordinal);
+        Assert.Equal("error 40001; ready E", await probe.AskAsync("UPDATE coin SET worth = 3"));
     }
 
     [Fact]

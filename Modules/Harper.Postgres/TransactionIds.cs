@@ -12,12 +12,15 @@ internal sealed class TransactionIds(PgParts parts)
     private DateTimeOffset? _began;
     private long _id;
 
+    /// <inheritdoc cref="Core.Sql.Postgres.PgSettings.NextTransactionId"/>
+    public static long Next() => (UuidClock.Next() - Epoch) << NodeBits;
+
     /// <inheritdoc cref="Core.Sql.Postgres.PgSettings.TransactionId"/>
     public long Of(DateTimeOffset began)
     {
         lock (_lock)
         {
-            if (_began != began) _id = ((UuidClock.Next() - Epoch) << NodeBits) + parts.Sessions.NodeIndex;
+            if (_began != began) _id = Next() + parts.Sessions.NodeIndex;
             _began = began;
             return _id;
         }

@@ -72,6 +72,9 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         {
             ProcessId = process,
             TransactionId = new TransactionIds(_parts).Of,
+            NextTransactionId = TransactionIds.Next,
+            Seeded = new SessionRandom(),
+            MaxConnections = _parts.Limits.Connections,
             FindZone = NamedZones.Find,
             UuidTime = UuidClock.Next,
             RandomBytes = System.Security.Cryptography.RandomNumberGenerator.GetBytes,

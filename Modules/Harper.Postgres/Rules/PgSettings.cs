@@ -38,6 +38,9 @@ internal sealed record PgSettings(string User, string Database)
         ["extra_float_digits"] = ("1", ["2", "3"]),
         ["lc_collate"] = ("C", []),
         ["lc_ctype"] = ("C.UTF-8", []),
+        ["max_connections"] = ("", []),
+        ["superuser_reserved_connections"] = ("0", []),
+        ["is_superuser"] = ("", []),
         ["max_identifier_length"] = ("63", []),
         ["max_prepared_transactions"] = ("0", []),
         ["max_index_keys"] = ("32", []),
@@ -97,6 +100,14 @@ internal sealed record PgSettings(string User, string Database)
     /// <summary>Returns the ID of the session's current transaction, given its start time.</summary>
     public Func<DateTimeOffset, long> TransactionId { get; init; } = _ => throw PgError.NotServed("txid_current in this place");
 
+    /// <summary>Returns an ID above all that this node has given to transactions.</summary>
+    public Func<long> NextTransactionId { get; init; } = () => throw PgError.NotServed("pg_snapshot_xmax in this place");
+
+    /// <summary>Null outside a session.</summary>
+    public SessionRandom? Seeded { get; init; }
+
+    public int MaxConnections { get; init; }
+
     /// <summary>Reads the rules of a zone by its name; null: there is none.</summary>
     public Func<string, Func<long, long>?> FindZone { get; init; } = _ => null;
 
@@ -144,6 +155,8 @@ internal sealed record PgSettings(string User, string Database)
     {
         "search_path" => PgNames.Quoted(Database),
         "session_authorization" => User,
+        "max_connections" => MaxConnections.ToString(CultureInfo.InvariantCulture),
+        "is_superuser" => MayBeReplica ? "on" : "off",
         Isolation => Find("default_transaction_isolation"),
         "transaction_read_only" => Find("default_transaction_read_only"),
         _ => Known.GetValueOrDefault(name).Value,
@@ -161,7 +174,7 @@ internal sealed record PgSettings(string User, string Database)
             throw PgError.Of("54000", $"a session has at most {MaxChanged} parameters of {MaxChars} characters");
         if (known.Same is { } same)
         {
-            var initial = name == "session_authorization" ? User : known.Value;
+            var initial = known.Value is "" ? this[name] : known.Value;
             if (name == "role" && value == User) return this with { Changed = Changed.SetItem(name, value) };
             if (!same.Append(initial).Contains(value, StringComparer.OrdinalIgnoreCase))
                 throw PgError.NotServed($"{name} = {SqlText.Short(value)}", RemedyFor(name));

@@ -35,6 +35,9 @@ internal sealed class PgType
     public static readonly PgType Timestamp = Add(TypeFamily.Timestamp);
     public static readonly PgType Timestamptz = Add(TypeFamily.TimestampTz);
     public static readonly PgType Interval = Add(TypeFamily.Interval);
+    public static readonly PgType Timetz = Add(1266, 1270, "timetz", "time with time zone", 12, 'D', PgForm.Text);
+    public static readonly PgType Bit = Add(1560, 1561, "bit", null, -1, 'V', PgForm.Text);
+    public static readonly PgType JsonPath = Add(4072, 4073, "jsonpath", null, -1, 'U', PgForm.Text);
     public static readonly PgType Numeric = Add(TypeFamily.Numeric);
     public static readonly PgType Regprocedure = Add(2202, 2207, "regprocedure", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Regclass = Add(2205, 2210, "regclass", null, 4, 'N', PgForm.Whole);

@@ -58,6 +58,9 @@ internal sealed class PendingSchema
     public IEnumerable<TableDeclaration> Staged =>
         _rows.Values.Select(row => row.Declaration).OfType<TableDeclaration>().Where(table => table.Life is { Began: 0, Stage: not null });
 
+    /// <summary>The stored tables from which it has rewritten rows.</summary>
+    public IEnumerable<string> RewriteSources => _read.Keys;
+
     /// <summary>The catalog as the transaction sees it.</summary>
     public DatabaseCatalog Over(DatabaseCatalog stored)
     {

@@ -33,14 +33,14 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
             throw PgError.Of("40001", $"could not serialize access due to a concurrent change of the table \"{table.Name}\"");
     }
 
-    /// <summary>Refuses to go on after a rewrite or a load whose rows are newer than the moment. Only the commit can follow then.</summary>
+    /// <summary>A rewrite copies the latest rows. If those differ from the snapshot's, only the commit can follow.</summary>
     public void Admit(PendingRows pending)
     {
-        if (pending.Schema is not var (name, changes) || parts.Data.Databases.Find(name) is not { } database) return;
-        var known = snapshot.ViewOf(database).Catalog.Hidden;
-        if (changes.Staged.FirstOrDefault(table => !known.ContainsKey(new TableName(table.Life.Stage!))) is not { } rewritten) return;
-        throw PgError.NotServed(
-            $"a statement after the rewrite or large load of \"{rewritten.Name}\" in REPEATABLE READ or SERIALIZABLE", "commit first, or use READ COMMITTED");
+        if (pending.Schema is not var (database, changes) || !changes.Staged.Any()) return;
+        using var session = parts.Data.Open(new Caller(null, SuperUser: false));
+        session.Snapshot = snapshot.Share();
+        if (changes.RewriteSources.FirstOrDefault(table => session.HasChanged(database, new TableName(table))) is { } changed)
+            throw PgError.Of("40001", $"could not serialize access due to a concurrent update of the rewritten table \"{changed}\"");
     }
 
     /// <summary>The transaction depends on all rows in these spans, also on those that are not there.</summary>

@@ -228,7 +228,10 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
             : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}({string.Join<PgType>(", ", given)})", at: at);
     }
 
-    public static OperationError Undefined(int at, string name, params PgType[] given) => PgError.Of(
+    public static OperationError Undefined(int at, string name, params PgType[] given) => Array.Find(given, ExpressionTypeCodec.Has) is { } type
+        ? PgError.NotServed($"{name} of a {type}", "cast the value to another type", at) : NoOverload(at, name, given);
+
+    private static OperationError NoOverload(int at, string name, PgType[] given) => PgError.Of(
         "42883", PgLexer.IsSign(name[0]) ? $"operator does not exist: {(given.Length == 1 ? name + " " : "")}{string.Join<PgType>($" {name} ", given)}"
             : $"function {name}({string.Join<PgType>(", ", given)}) does not exist", at);
 

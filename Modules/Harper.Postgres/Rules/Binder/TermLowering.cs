@@ -52,6 +52,8 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Operator { Sign: "[]" or "[:]" } subscript => Subscript(subscript),
         PgTerm.Operator { Sign: "row" } row => Operator(term.At, row.Sign, [.. row.Sides.SelectMany(FieldsOf)]),
         PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
+        PgTerm.Function { Name: "pg_snapshot_xmax", Arguments: [PgTerm.Function { Name: "pg_current_snapshot", Arguments: [] }] } =>
+            _statement.Apply(term.At, PgUtilityFunctions.NextTransactionId),
         PgTerm.Function call when SequenceFunctions.Has(call.Name) => new SequenceFunctions(scope).Lower(call),
         PgTerm.Function call when WordLowering.Takes(call) => new WordLowering(scope).Lower(call),
         PgTerm.Function call =>
@@ -113,6 +115,7 @@ internal sealed class TermLowering(PgScope scope)
         }
 
         if (cast.Type == PgType.Record.Array && scope.Lower(cast.Value) is { Type.Element.Form: PgForm.Record } rows) return rows;
+        if (cast.Type == PgType.Bit) return BitStrings.Cast(scope.Lower(cast.Value), cast.Sizes, _statement);
         if (cast is { Value: PgTerm.Operator { Sign: "array" } list, Type.Element: { } element })
             return _statement.List(cast.At, cast.Type, Array.ConvertAll(list.Sides, item => Cast(cast with { Value = item, Type = element })));
         var value = _statement.Convert(scope.Lower(cast.Value), cast.Type == PgType.Unknown ? PgType.Text : cast.Type, CastPlace.Explicit);
@@ -188,7 +191,7 @@ internal sealed class TermLowering(PgScope scope)
             case ("greatest" or "least", [_, ..]):
                 var alike = _statement.Alike(arguments, name.ToUpperInvariant());
                 return _statement.Builtin(at, name, alike[0].Type, Array.ConvertAll(alike, new Comparisons(scope).Extremal));
-            case ("current_timestamp" or "localtimestamp" or "localtime", [{ Value: Literal { Value: double digits } }]):
+            case ("current_timestamp" or "localtimestamp" or "localtime" or "current_time", [{ Value: Literal { Value: double digits } }]):
                 return Cast(new PgTerm.Cast(at, call with { Arguments = [] }, PgLowering.Choose(at, name, []).Result, (int)digits));
             case ("pg_sleep", [var seconds]):
                 var pause = QueryParser.AllOf(at, MadeRows.Delayed(_statement.Convert(seconds, PgType.Float8).Value));

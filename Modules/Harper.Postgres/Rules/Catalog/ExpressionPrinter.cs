@@ -11,7 +11,10 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool isPretty)
 {
     private static readonly string[] WithoutParentheses =
-        ["current_date", "current_timestamp", "localtime", "localtimestamp", "current_user", "session_user", "current_role", "current_catalog", "user"];
+    [
+        "current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "current_user", "session_user", "current_role",
+        "current_catalog", "user",
+    ];
 
     /// <summary>How tightly a printed expression holds together, from least to most.</summary>
     private enum Binding { Quantified, Or, And, Test, Operator, Sum, Product, Cast, Atom, Call }
@@ -151,7 +154,7 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     {
         var type = (cast.Type.Element ?? cast.Type).Path is not { } path ? cast.Type
             : context.Catalog.FindEnum(PathOf(path)) is { } found ? cast.Type.Element is null ? found : found.Array : PgType.Text;
-        var name = cast.Sizes is [] ? NameOf(type) : PgColumnTypes.Of(type, cast.Sizes).ToString();
+        var name = cast.Sizes is [] ? NameOf(type) : type == PgType.Bit ? $"bit({cast.Sizes[0]})" : PgColumnTypes.Of(type, cast.Sizes).ToString();
         if (cast.Value is PgTerm.Operator { Sign: "array", Sides: [] }) return new($"ARRAY[]::{name}", type, Binding.Cast);
         var value = cast is { Value: PgTerm.Operator { Sign: "array" } list } && type.Element is { } element
             && Array.TrueForAll(list.Sides, item => item is PgTerm.Constant) ? ArrayOf(Array.ConvertAll(list.Sides, Print), element) : Print(cast.Value);

@@ -13,6 +13,7 @@ internal sealed record PgProcedure(int Oid, string Name, string Arguments, int R
     private static readonly Dictionary<string, PgProcedure[]> ByType = new(
     [
         Family("array_", 750, 751, 2400, 2401), Family("bool", 1242, 1243, 2436, 2437), Family("bpchar", 1044, 1045, 2430, 2431),
+        Family("bit_", 1564, 1565, 2456, 2457), Family("jsonpath_", 4001, 4003, 4002, 4004), Family("timetz_", 1350, 1351, 2472, 2473),
         Family("bytea", 1244, 31, 2412, 2413), Family("char", 1245, 33, 2434, 2435), Family("date_", 1084, 1085, 2468, 2469),
         Family("float4", 200, 201, 2424, 2425), Family("float8", 214, 215, 2426, 2427), Family("int2", 38, 39, 2404, 2405),
         Family("int2vector", 40, 41, 2410, 2411), Family("int4", 42, 43, 2406, 2407), Family("int8", 460, 461, 2408, 2409),
@@ -38,7 +39,8 @@ internal sealed record PgProcedure(int Oid, string Name, string Arguments, int R
     {
         var name = stem.TrimEnd('_');
         var (oid, title) = PgType.Find(name) is { } type ? (type.Oid, type.ToString()) : (name == "enum" ? AnyEnum : AnyArray, "any" + name);
-        var takesSizes = name is "array" or "record" or "bpchar" or "varchar" or "numeric" or "interval" or "time" or "timestamp" or "timestamptz";
+        var takesSizes = name is "array" or "record" or "bpchar" or "varchar" or "numeric" or "interval" or "time" or "timestamp" or "timestamptz"
+            or "bit" or "timetz";
         var sizes = takesSizes ? ",oid,integer" : name == "enum" ? ",oid" : "";
         return new(name,
         [

@@ -18,7 +18,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     private static readonly string[] OfSession =
     [
         "user", "current_user", "session_user", "current_role", "current_setting", "set_config", "current_schema", "pg_backend_pid", "pg_sleep", "nextval",
-        "currval", "lastval", "setval", "txid_current", "pg_notify",
+        "currval", "lastval", "setval", "txid_current", "pg_notify", "setseed", "pg_snapshot_xmax",
     ];
 
     private readonly PgLowering _lowering = draft.Lowering;

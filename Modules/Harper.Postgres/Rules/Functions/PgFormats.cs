@@ -12,7 +12,7 @@ internal static partial class PgFormats
     public static IEnumerable<PgFunction> All =>
     [
         Strict("to_char", "timestamptz text > text", Written), Strict("to_char", "timestamp text > text", Written),
-        Strict("to_char", "interval text > text", _ => throw PgError.NotServed("to_char of an interval or a time of day")),
+        Strict("to_char", "interval text > text", a => IntervalTemplate.Format(a.Span(0), a.Text(1))),
         Strict("to_date", "text text > date", a => PgTime.Floor(new TimeTemplateParser(a.Text(0), a.Text(1)).Parse().Local, TimeUnits.Day)),
         Strict("to_timestamp", "text text > timestamptz", a => Moment(a)),
     ];
@@ -27,12 +27,14 @@ internal static partial class PgFormats
             AddLiterals(template[end..match.Index], isQuoted: false);
             var groups = match.Groups;
             if (match.Value[0] == '"') AddLiterals(match.Value[1..^1], isQuoted: true);
-            else patterns.Add(new(groups[2].Value.ToUpperInvariant(), IsField: true, IsUnpadded: groups[1].Success, IsOrdinal: groups[3].Success));
+            else patterns.Add(FieldOf(groups[2].Value) with { IsUnpadded = groups[1].Success, IsOrdinal = groups[3].Success });
             end = match.Index + match.Length;
         }
 
         AddLiterals(template[end..], isQuoted: false);
         return patterns;
+
+        static TemplatePattern FieldOf(string word) => new(word.ToUpperInvariant(), IsField: true, IsLowerCase: char.IsLower(word[0]));
 
         void AddLiterals(string text, bool isQuoted) => patterns.AddRange(text.Select(letter => new TemplatePattern($"{letter}", IsQuoted: isQuoted)));
     }

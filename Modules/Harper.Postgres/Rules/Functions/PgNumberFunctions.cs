@@ -16,7 +16,7 @@ internal static class PgNumberFunctions
         Strict("^ power pow", "float8 float8 > float8", a => Power(a.Float(0), a.Float(1))),
         Strict("atan2", "float8 float8 > float8", a => Math.Atan2(a.Float(0), a.Float(1))),
         Strict("pi", "> float8", _ => Math.PI),
-        Strict("random", "> float8", a => a.Run.Host.NextRandom()) with { Volatility = Volatility.Volatile },
+        Strict("random", "> float8", a => a.Context.Settings.Seeded?.Next() ?? a.Run.Host.NextRandom()) with { Volatility = Volatility.Volatile },
         Strict("width_bucket", "float8 float8 float8 int4 > int4", a => a.Whole(3) <= 0 || a.Float(1) == a.Float(2)
             ? throw PgError.Of("2201G", "width_bucket needs two different bounds and a count above zero")
             : (long)Math.Clamp(Math.Floor(a.Whole(3) * (a.Float(0) - a.Float(1)) / (a.Float(2) - a.Float(1))) + 1, 0, a.Whole(3) + 1)),
@@ -24,6 +24,7 @@ internal static class PgNumberFunctions
         OfOne("ln", x => Math.Log(Positive(x))), OfOne("log log10", x => Math.Log10(Positive(x))), OfOne("exp", x => NoZero(Math.Exp(x))),
         OfOne("round", Math.Round), OfOne("trunc", Math.Truncate), OfOne("floor", Math.Floor), OfOne("ceil ceiling", Math.Ceiling),
         OfOne("sign", x => Math.Sign(x)), OfOne("cbrt ||/", Math.Cbrt), OfOne("degrees", x => x / (Math.PI / 180)), OfOne("radians", x => x * (Math.PI / 180)),
+        OfOne("sinh", Math.Sinh), OfOne("cosh", Math.Cosh), OfOne("tanh", Math.Tanh), OfOne("asinh", Math.Asinh),
         OfOne("sin", Math.Sin), OfOne("cos", Math.Cos), OfOne("tan", Math.Tan), OfOne("asin", Math.Asin), OfOne("acos", Math.Acos), OfOne("atan", Math.Atan),
         OfOne("cot", x => x == 0 ? throw PgError.Endless() : 1 / Math.Tan(x)),
     ];

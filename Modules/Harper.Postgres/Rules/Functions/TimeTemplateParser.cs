@@ -150,4 +150,5 @@ internal sealed class TimeTemplateParser(string input, string template)
 }
 
 /// <summary>A field of a date template, in upper case, or one literal character.</summary>
-internal sealed record TemplatePattern(string Text, bool IsField = false, bool IsQuoted = false, bool IsUnpadded = false, bool IsOrdinal = false);
+internal sealed record TemplatePattern(
+    string Text, bool IsField = false, bool IsQuoted = false, bool IsUnpadded = false, bool IsOrdinal = false, bool IsLowerCase = false);

@@ -33,6 +33,7 @@ internal static class PgTypeParser
             || !(tokens[1].Kind == TokenKind.Text || tokens.Is("double", "precision") || (tokens[2].Is("time") && tokens[3].Is("zone") && !tokens[1].Is("at"))))
             return null;
         var (at, type, text) = (tokens.At, Type(tokens), tokens.Text());
+        if (type == PgType.Bit) throw PgError.NotServed("a bit string constant", "cast a string to bit(n)", at);
         if (type == PgType.Interval && tokens.TakeAny("year", "month", "day", "hour", "minute", "second") is { } unit)
             text = long.TryParse(text, out _) && !tokens.Is("to") ? $"{text} {unit}"
                 : throw PgError.NotServed("this interval with fields", "write the units into its text", at);
@@ -49,6 +50,7 @@ internal static class PgTypeParser
         return name switch
         {
             "int" => ("int4", sizes),
+            "bit" when sizes is [] => (name, [1]),
             "decimal" or "dec" => ("numeric", sizes),
             "double" or "float" => (sizes is [<= 24] ? "float4" : "float8", []),
             "char" or "character" when !isQuoted => ("bpchar", sizes is [] ? [1] : sizes),

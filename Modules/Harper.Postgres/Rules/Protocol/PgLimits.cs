@@ -35,6 +35,9 @@ internal sealed record PgLimits
     /// <summary>The <c>statement_timeout</c> with which a session starts; zero: no limit.</summary>
     public TimeSpan Statement { get; init; }
 
+    /// <summary>For <c>max_connections</c>. The host enforces it.</summary>
+    public int Connections { get; init; }
+
     public TimeSpan LogIn { get; init; } = TimeSpan.FromSeconds(10);
 
     public TimeSpan Idle { get; init; } = TimeSpan.FromHours(1);

@@ -40,7 +40,7 @@ internal static class PgCasts
             (PgForm.Time, PgForm.Interval) when from == PgType.Time => CastPlace.Implicit,
             (PgForm.Time or PgForm.Interval, PgForm.Time) when to == PgType.Time && from != Date => CastPlace.Assignment,
             _ when (from, to) == (Bool, Int4) || (from, to) == (Int4, Bool) || (from == Jsonb && to.Category is 'N' or 'B') => CastPlace.Explicit,
-            _ => CastPlace.Never,
+            _ => ExpressionTypeCodec.PlaceOf(from, to),
         };
     }
 
@@ -78,6 +78,7 @@ internal static class PgCasts
         _ when to.HasDomain => (value, context) => Assign(value, from, to, context),
         _ when from.HasDomain => Conversion(from.Base, to),
         (PgForm.Record, PgForm.Record) => RowCasts.Conversion(from, to),
+        _ when ExpressionTypeCodec.Has(from) || ExpressionTypeCodec.Has(to) => (value, context) => ExpressionTypeCodec.Cast(value, from, to, context),
         (PgForm.Text, PgForm.Text) when from == Bpchar && to != Letter => (value, _) => PgValue.Text(value).TrimEnd(' '),
         (PgForm.Ranked, PgForm.Text) when to != Letter => (value, _) => from.Column!.Descriptor.CastToText(PgValue.Text(value)),
         (PgForm.Text or PgForm.Uuid or PgForm.Json, PgForm.Text) when to != Letter => null,

@@ -10,7 +10,7 @@ internal abstract class PgCodec
 {
     private static readonly PgCodec[] ByForm = Array.ConvertAll(Enum.GetValues<PgForm>(), Create);
 
-    public static PgCodec Of(PgType type) => ByForm[(int)type.Form];
+    public static PgCodec Of(PgType type) => ExpressionTypeCodec.Has(type) ? ExpressionTypeCodec.Instance : ByForm[(int)type.Form];
 
     public virtual string Format(object value, PgType type, PgContext context) => PgValue.Text(value);
 
