@@ -55,7 +55,7 @@ internal sealed class CachedStatement(BindingScope scope, PgType[] types, Action
             Relations = relations;
             return bound;
         }
-        catch (OperationError error) when (error.Sql is not null)
+        catch (OperationError error) when (error.Sql is { State: not "57014" })
         {
             // Binding with literals reports the error at its position in the client's text.
             return null;

@@ -75,6 +75,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             NextTransactionId = TransactionIds.Next,
             Seeded = new SessionRandom(),
             MaxConnections = _parts.Limits.Connections,
+            Languages = RoutineLanguages.Instance,
             FindZone = NamedZones.Find,
             UuidTime = UuidClock.Next,
             RandomBytes = System.Security.Cryptography.RandomNumberGenerator.GetBytes,

@@ -27,6 +27,7 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
     private static readonly PgSettings OfNode = new("harper", "")
     {
         FindZone = NamedZones.Find,
+        Languages = RoutineLanguages.Instance,
         UuidTime = UuidClock.Next,
         RandomBytes = System.Security.Cryptography.RandomNumberGenerator.GetBytes,
     };

@@ -62,7 +62,11 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         {
             using var host = session.HostOf(_statement, cancellation);
             var lowering = await PgLowering.OfAsync(_statement, _transaction.ContextOf(host), [.. portal.Prepared.Types], null).ConfigureAwait(false);
-            var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering);
+            var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering)
+            {
+                User = RoutineRunner.UserOf(session.Caller),
+                IsUser = name => session.Parts.FindUser(name) is not null,
+            };
             edit(draft);
             ExportConflicts.Warn(draft);
             WarnOfWiderGrants(database, draft);

@@ -16,6 +16,6 @@ internal interface IRoutineLanguage
     IReadOnlyList<PgStatement>? StatementsOf(RoutineDeclaration routine);
 
     /// <param name="session">Null for a self-contained function, which must complete synchronously.</param>
-    /// <returns>A value of <see cref="BoundRoutine.Result"/>. It is ignored for <c>void</c> and for sets.</returns>
+    /// <returns>A value of <see cref="BoundRoutine.Result"/>. It is ignored for sets.</returns>
     ValueTask<object?> RunAsync(RoutineCall call, PgSession? session);
 }

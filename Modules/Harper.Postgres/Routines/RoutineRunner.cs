@@ -46,7 +46,7 @@ internal sealed class RoutineRunner(PgSession session)
         if (call.Trigger is null) RequireExecute(routine, caller);
         if (call.Routine.IsSkippedFor(call.Arguments)) return null;
         if (Depth >= MaxDepth) throw PgError.Of("54001", $"stack depth limit exceeded: calls can be nested {MaxDepth} deep");
-        var mayEnd = routine is { IsProcedure: true, IsSecurityDefiner: false, Settings: [] } && MayEndTransaction;
+        var mayEnd = routine is { IsProcedure: true, Language: not "sql", IsSecurityDefiner: false, Settings: [] } && MayEndTransaction;
         var definer = routine.IsSecurityDefiner && routine.Owner != UserOf(caller) ? OwnerOf(routine) : null;
         _frame = new Frame(routine, Depth + 1, snapshot, mayEnd, definer is not null || outer?.HasOtherUser == true);
         var changesStack = Depth % LevelsPerStack == 0;

@@ -30,6 +30,9 @@ internal sealed class PgContext(ISqlHost? host, PgSettings settings, DateTimeOff
     /// <summary>Null: the statement is only described.</summary>
     public IStatementLocks? Locks { get; init; }
 
+    /// <summary>Positive within a function that runs without a session: how many such calls are nested.</summary>
+    public int InlineDepth { get; init; }
+
     /// <summary>Null: no function of sequences can run here.</summary>
     public ISequenceCalls? Sequences { get; set; }
 

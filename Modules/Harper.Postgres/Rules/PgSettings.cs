@@ -108,6 +108,8 @@ internal sealed record PgSettings(string User, string Database)
 
     public int MaxConnections { get; init; }
 
+    public IRoutineLanguages Languages { get; init; } = null!;
+
     /// <summary>Reads the rules of a zone by its name; null: there is none.</summary>
     public Func<string, Func<long, long>?> FindZone { get; init; } = _ => null;
 

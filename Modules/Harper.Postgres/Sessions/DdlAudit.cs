@@ -65,6 +65,9 @@ internal sealed class DdlAudit(PgSession session)
     private static string DetailsOf(PgDefinition statement) => statement switch
     {
         CreateIndex { Name: { } index } => $" index={index}",
+        RoutineDefinition.RenameRoutine rename => DetailOf(rename.Step),
+        RoutineDefinition.SetOwner change => $" owner={change.Owner}",
+        RoutineDefinition.SetPrivilege change => $" users={string.Join(',', change.Users)}",
         Alter alter => string.Concat(alter.Steps.Select(DetailOf)),
         _ => "",
     };
@@ -96,6 +99,7 @@ internal sealed class DdlAudit(PgSession session)
             CreateEnum create => [create.Name],
             CreateView create => [create.Name],
             CreateDatabase create => [[new PgName(create.Name)]],
+            RoutineDefinition routine => routine.Targets.ConvertAll(target => target.Path),
             Alter alter => [alter.Name],
             Comment comment => [comment.Name],
             Drop drop => drop.Objects,

@@ -173,6 +173,9 @@ internal sealed class PgType
         return baseType.ArrayOrNone is null ? domain : domain.WithArray(arrayOid);
     }
 
+    /// <summary>A type that only the signature of a routine can have.</summary>
+    public static PgType Pseudo(int oid, string name) => new(oid, name, null, 4, 'P', PgForm.Text);
+
     /// <summary>Stands for a type until the catalog is asked for it.</summary>
     public static PgType Named(string[] path) => new PgType(0, path[^1], null, -1, 'X', PgForm.Text) { Path = path }.WithArray(0);
 

@@ -27,6 +27,9 @@ internal sealed record RoutineDeclaration(string Name, string Id) : Declaration(
     /// <summary>The body begins with RETURN or BEGIN ATOMIC, and was not written as a string.</summary>
     public bool HasStandardBody { get; init; }
 
+    /// <summary>The tables and views that a standard body depends on.</summary>
+    public ImmutableArray<string> Relations { get; init; } = [];
+
     public RoutineVolatility Volatility { get; init; }
 
     public bool IsStrict { get; init; }
@@ -36,7 +39,7 @@ internal sealed record RoutineDeclaration(string Name, string Id) : Declaration(
     /// <summary>The user whose rights SECURITY DEFINER gives.</summary>
     public string Owner { get; init; } = "";
 
-    /// <summary>Who may call it besides its owner and super users. Null: everybody.</summary>
+    /// <summary>Who may call it besides its owner and super users. An empty name is PUBLIC, and so is null.</summary>
     public ImmutableArray<string>? Grantees { get; init; }
 
     public ImmutableArray<RoutineSetting> Settings { get; init; } = [];
@@ -54,6 +57,9 @@ internal sealed record RoutineDeclaration(string Name, string Id) : Declaration(
 
     internal override string ExtendedFeature => IsProcedure ? "a procedure" : "a function";
 
+    internal override IEnumerable<string> RequiredRoutines =>
+        Parameters.Select(parameter => parameter.Default).Append(HasStandardBody ? Body : null).SelectMany(RoutineReferences.IdsIn);
+
     internal IEnumerable<RoutineParameter> Inputs => Parameters.Where(parameter => parameter.IsInput);
 
     internal IEnumerable<RoutineParameter> Outputs => Parameters.Where(parameter => parameter.IsOutput);
@@ -62,7 +68,8 @@ internal sealed record RoutineDeclaration(string Name, string Id) : Declaration(
 
     internal string Kind => IsProcedure ? "procedure" : "function";
 
-    internal bool MayBeCalledBy(string? user) => Grantees is not { } grantees || (user is not null && (user == Owner || grantees.Contains(user)));
+    internal bool MayBeCalledBy(string? user) =>
+        Grantees is not { } grantees || grantees.Contains("") || (user is not null && (user == Owner || grantees.Contains(user)));
 }
 
 /// <param name="Name">Empty if it has none.</param>

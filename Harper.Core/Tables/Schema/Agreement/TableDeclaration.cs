@@ -40,6 +40,10 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     internal override string RowKey => RowKeyOf(StagedAs ?? Name);
 
+    internal override IEnumerable<string> RequiredRoutines => Expressions.Select(expression => expression.Text)
+        .Concat(Columns.Select(column => column.Default)).SelectMany(RoutineReferences.IdsIn)
+        .Concat(Indexes.SelectMany(index => index.Routines ?? []).Select(routine => routine.Id));
+
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
 
     internal bool HasGenerated => Columns.Any(column => column.Generated is not null);

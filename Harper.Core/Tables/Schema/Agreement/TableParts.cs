@@ -82,6 +82,9 @@ internal sealed record IndexPart(string? Column, DeclaredExpression? Expression 
 /// <summary>An index, a unique constraint or a primary key.</summary>
 internal sealed record IndexDeclaration(string Name, IndexRole Role, ImmutableArray<IndexPart> Parts)
 {
+    /// <summary>Copies of all functions that its expressions reach, so that its keys depend on this declaration alone.</summary>
+    public ImmutableArray<RoutineDeclaration>? Routines { get; init; }
+
     /// <summary>The rows of a partial index.</summary>
     public DeclaredExpression? Where { get; init; }
 

@@ -175,7 +175,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         {
             return await describe().ConfigureAwait(false);
         }
-        catch (OperationError error) when (error.Sql is { State: ['4', '2', ..] } && AreInUse)
+        catch (OperationError error) when (error.Sql is { State: ['4', '2', ..] or PgError.NotServedState } && AreInUse)
         {
             await TryCatchUpAsync(Database, default).ConfigureAwait(false);
             return await describe().ConfigureAwait(false);

@@ -17,7 +17,10 @@ internal sealed class CalledRows
         foreach (var one in call is { Name: "unnest", Arguments: [_, _, ..] } ? call.Arguments.Select(list => call with { Arguments = [list] }) : [call])
         {
             Typed list;
-            if (written.Definitions is not [])
+            var routine = RoutineLowering.Find(one, scope);
+            if (routine is not null)
+                list = routine.AsRows(written);
+            else if (written.Definitions is not [])
                 list = JsonRecords.Lower(written, scope);
             else if (PgFunction.Named(one.Name).Any(function => function.GivesRows) && Array.ConvertAll(one.Arguments, scope.Lower) is var arguments)
                 list = one.Name == "generate_series" ? Counted(one.At, arguments, statement, out _series) : statement.Apply(one.At, one.Name, arguments);
@@ -25,12 +28,13 @@ internal sealed class CalledRows
                 list = scope.Lower(one) is var value ? Typed.Native(one.At, "[]", value.Type, value) : null!;
             var item = list.From(alias, Lowered.NameOf(Lists.Count), one.At);
             var name = one.Name.Contains("_array_elements") ? "value" : (ReferenceEquals(one, call) ? written.Alias : null) ?? one.Name;
-            columns.AddRange(item.Type.Fields is [] ? [new PgOutput(name, item)] : FieldsOf(item));
+            if (routine is not null) name = routine.OutputName ?? written.Alias ?? one.Path![^1].Value;
+            columns.AddRange(item.Type.Fields is [] && !one.IsProcedure ? [new PgOutput(name, item)] : FieldsOf(item));
             Lists.Add(list.Value);
         }
 
         if (written.IsNumbered) columns.Add(new PgOutput("ordinality", new Typed(new Column(call.At, [alias], MadeRows.Ordinal), PgType.Int8)));
-        (Names, _series) = (PgNamespace.Of(written, call.Name, PgNamespace.ColumnsOf(columns)), written.IsNumbered ? null : _series);
+        (Names, _series) = (PgNamespace.Of(written, TermLowering.NameOf(call).Name, PgNamespace.ColumnsOf(columns)), written.IsNumbered ? null : _series);
 
         // The name of a function with one column stands for that value, and not for a row.
         if (written.Definitions is [] && Names is { Columns: [var only], Tables: [{ Name: { } whole }] } && only.Name != whole)

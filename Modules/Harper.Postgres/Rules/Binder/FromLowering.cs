@@ -80,7 +80,7 @@ internal sealed class FromLowering(PgScope outer)
     {
         PgFrom.Join join => [join.Alias, join.UsingAlias, .. NamesIn(join.Left), .. NamesIn(join.Right)],
         PgFrom.Table table => [table.Alias ?? table.Path[^1].Value],
-        PgFrom.Function function => [function.Alias ?? function.Call.Name],
+        PgFrom.Function function => [function.Alias ?? TermLowering.NameOf(function.Call).Name],
         _ => [from.Alias],
     };
 

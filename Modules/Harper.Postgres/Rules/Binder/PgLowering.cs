@@ -30,12 +30,6 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     /// <summary>How many calls of advisory locks have been lowered. A condition with one must not be tested twice, since a session counts its locks.</summary>
     public int LockCalls { get; set; }
 
-    /// <summary>It has a call of a routine that is awaited, and so needs <see cref="PgContext.Locks"/> and the planner.</summary>
-    public bool AwaitsCalls { get; set; }
-
-    /// <summary>One of those routines is not self-contained.</summary>
-    public bool NestsStatements { get; set; }
-
     /// <summary>How many volatile calls have been lowered, including those in subqueries.</summary>
     public int VolatileCalls { get; private set; }
 
@@ -46,7 +40,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     public bool ReadsLooseValues { get; set; }
 
     /// <summary>It only reads settings, and then calls <c>set_config</c>. Any later part would still see the settings that it began with.</summary>
-    public bool OnlySets { get; private init; }
+    public bool OnlySets { get; init; }
 
     public bool IsDescribed => values is null;
 
@@ -224,7 +218,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         if (PgFunction.Choose(name, given) is { } choice) return choice;
         var isKnown = PgFunction.Named(name).Any() && !given.Contains(PgType.Bytea) && !given.Contains(PgType.Inet)
             && name is not ("timezone" or "parse_ident") && !name.StartsWith("jsonb_path", StringComparison.Ordinal);
-        throw isKnown ? Undefined(at, name, given)
+        throw isKnown || !(PgLexer.IsSign(name[0]) || RoutineLookup.IsBuiltIn(name) || PostgresFunctionNames.Has(name)) ? Undefined(at, name, given)
             : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}({string.Join<PgType>(", ", given)})", at: at);
     }
 
@@ -317,7 +311,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
             run.Hold(SqlValue.Size(value));
             return [value];
         }
-        catch (OperationError error) when (error.Sql is { State: not PgError.NotServedState })
+        catch (OperationError error) when (error.Sql is { State: not (PgError.NotServedState or "57014") })
         {
             return [];
         }

@@ -100,7 +100,7 @@ internal sealed class Placeholders(object?[] firstValues)
                 run.Hold(SqlValue.Size(Slot.Value));
                 return true;
             }
-            catch (OperationError error) when (error.Sql is not null)
+            catch (OperationError error) when (error.Sql is { State: not "57014" })
             {
                 return false;
             }

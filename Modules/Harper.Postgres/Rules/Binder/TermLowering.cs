@@ -18,7 +18,7 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Star { Table: [.., var table] } => (table.Value, false),
         PgTerm.Nested { Kind: SubQueryKind.Value, Query: PgQuery.Values } => ("column1", false),
         PgTerm.Member member => (member.Name.Value, false),
-        PgTerm.Function call => (call.Name, false),
+        PgTerm.Function call => (call.Path?[^1].Value ?? call.Name, false),
         PgTerm.Cast cast => NameOf(cast.Value) is (var name, false) ? (name, false) : (cast.Type.Name.TrimStart('_'), true),
         PgTerm.Operator { Sign: "case" } choice => NameOf(choice.Sides[^1]) is (var name, false) ? (name, false) : ("case", true),
         PgTerm.Operator { Sign: "array" or "row" } list => (list.Sign, false),
@@ -54,6 +54,7 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
         PgTerm.Function { Name: "pg_snapshot_xmax", Arguments: [PgTerm.Function { Name: "pg_current_snapshot", Arguments: [] }] } =>
             _statement.Apply(term.At, PgUtilityFunctions.NextTransactionId),
+        PgTerm.Function call when RoutineLowering.Find(call, scope) is { } routine => routine.AsValue(),
         PgTerm.Function call when SequenceFunctions.Has(call.Name) => new SequenceFunctions(scope).Lower(call),
         PgTerm.Function call when WordLowering.Takes(call) => new WordLowering(scope).Lower(call),
         PgTerm.Function call =>

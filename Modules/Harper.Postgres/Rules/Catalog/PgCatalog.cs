@@ -31,6 +31,11 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     public RolePermission Sight => host.Node.Sight;
 
+    public bool MayHaveRoutines => Seen.Exists(static catalog => catalog.Schema.HasExtendedFeatures);
+
+    /// <summary>The user-defined functions and procedures of the listed schemas.</summary>
+    public Dictionary<long, PgRoutine> Routines => field ??= RoutineLookup.Numbered(this);
+
     /// <summary>Those that are listed as schemas. Any other can be named, and is listed while it is in the path.</summary>
     public IEnumerable<string> Databases =>
         Seen.Where(catalog => settings.Path.Contains(catalog.Database.Value) || (!IsOfNode(catalog) && catalog.Schema.Database.Within == Within))

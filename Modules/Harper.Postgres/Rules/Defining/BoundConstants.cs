@@ -9,6 +9,10 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed class BoundConstants(PgContext context)
 {
     private readonly List<(int At, string Written, string Bound)> _constants = [];
+    private readonly List<(int At, string Id)> _routines = [];
+
+    /// <inheritdoc cref="Schema.RoutineReferences"/>
+    public void AddRoutine(int at, string id) => _routines.Add((at, id));
 
     public void Add(int at, string written, object value, PgType type)
     {
@@ -25,11 +29,16 @@ internal sealed class BoundConstants(PgContext context)
         var text = new StoredText(expression);
         var strings = text.Tokens.Where(token => token.Kind == TokenKind.Text).ToList();
 
+        var routines =
+            from call in _routines
+            let end = text.EndOfPath(call.At - offset)
+            select (call.At - offset, text.Tokens.First(token => token.End == end).At, Schema.RoutineReferences.QualifierOf(call.Id) + ".");
+
         // A constant such as "date 'today'" has the position of its type.
-        return text.Replaced(
+        return text.Replaced(routines.Concat(
             from constant in _constants
             let token = strings.Find(one => one.At >= constant.At - offset)
             where token.Value == constant.Written
-            select (token.At, token.End, StoredText.Literal(constant.Bound)));
+            select (token.At, token.End, StoredText.Literal(constant.Bound))));
     }
 }

@@ -9,6 +9,7 @@ internal static class Definitions
     public static string DatabaseOf(PgDefinition statement, PgCatalog catalog) => statement switch
     {
         _ when NewPathOf(statement) is { } path => SchemaDraft.HomeFor(path, catalog).Database,
+        RoutineDefinition routine => RoutineEdits.DatabaseOf(routine, catalog),
         CreateIndex create => HomeOf(PgKind.Table, [create.Table], catalog),
         CreateDatabase create => DatabaseEdits.Named(create.Kind, create.Name, catalog),
         Alter alter => HomeOf(alter.Kind, [alter.Name], catalog),
@@ -24,6 +25,7 @@ internal static class Definitions
         CreateDatabase => ["create_database"],
         Drop { Kind: PgKind.Database or PgKind.Schema } => ["drop_database"],
         Drop or Truncate => ["drop_table"],
+        RoutineDefinition.DropRoutines => ["drop_table"],
         Alter => ["create_table", "drop_table"],
         Comment comment when DumpedOptions.AreIn(comment.Words) => ["create_table", "drop_table"],
         _ => ["create_table"],
@@ -40,6 +42,7 @@ internal static class Definitions
             case CreateSequence create: new SequenceEdits(draft).Create(name, create.Options); break;
             case CreateEnum create: new EnumEdits(draft).Create(name, create.Labels); break;
             case CreateView create: new ViewEdits(draft).Create(name, create); break;
+            case RoutineDefinition routine: new RoutineEdits(draft, routine).Apply(); break;
             case CreateIndex create: new IndexEdits(draft, draft.Table(create.Table).Name).Create(create); break;
             case CreateDatabase create: new DatabaseEdits(draft, create.Kind, create.Name).Create(create.IsConditional); break;
             case Alter { Kind: PgKind.Schema or PgKind.Database } alter:

@@ -4,7 +4,7 @@ using Harper.Core.Schema;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>Drops objects. What depends on them goes too under CASCADE, and otherwise stops the statement.</summary>
-internal sealed class Dropping(SchemaDraft draft, bool cascades)
+internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
 {
     private DatabaseSchema Schema => draft.Schema;
 
@@ -71,6 +71,7 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
         List<string> views = [.. own.OfType<ViewDeclaration>().Select(view => view.Name)], tables = [.. own.OfType<TableDeclaration>().Select(one => one.Name)];
         foreach (var view in views) View(view, views);
         foreach (var table in tables) Table(table, tables);
+        Routines([.. own.OfType<RoutineDeclaration>()]);
         foreach (var sequence in own.OfType<SequenceDeclaration>().Where(one => Schema.Sequence(one.Name) is not null)) Sequence(sequence.Name);
         foreach (var type in own.OfType<EnumDeclaration>()) Enum(type);
     }
@@ -93,6 +94,7 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
     private void Table(string name, List<string> along)
     {
         var dropped = $"table {name}";
+        BodiesUsing(dropped, name);
         foreach (var (child, key) in Schema.ReferencesTo(name).Where(pair => !along.Contains(pair.Child.Name)))
             Needed(dropped, $"constraint {key.Name} on table {child.Name}");
         Views(dropped, ViewEdits.Readers(Schema, name));
@@ -165,6 +167,7 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
     {
         if (Schema.View(name) is not { } view) return;
         draft.Schema = Schema.Without(view);
+        BodiesUsing($"view {name}", name);
         Views($"view {name}", ViewEdits.Readers(Schema, name).Where(reader => !along.Contains(reader.Name)));
     }
 

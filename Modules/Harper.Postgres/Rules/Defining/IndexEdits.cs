@@ -25,6 +25,7 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
             Included = ColumnsOf(written.Included, ""),
         };
         CheckMethod(index);
+        index = StoredCalls.WithRoutines(index, draft);
         if (written.Name is null || draft.IsNew(draft.Beside(name, written.Name), written.IsConditional)) Add(index, written.Name);
     }
 

@@ -116,7 +116,13 @@ internal sealed class RowConsequences
     public IEnumerable<string> Sources =>
         _draft.Schema.ChangesSince(_draft.Before).Select(change => change.After).OfType<ViewDeclaration>()
             .SelectMany(view => view.Reads).Select(source => source.Name)
+            .Concat(NewlyCalled)
             .Concat(Names.Select(_draft.Before.PrefixOf).Where(prefix => prefix is not ""));
+
+    private IEnumerable<string> NewlyCalled =>
+        from change in _draft.Schema.ChangesSince(_draft.Before)
+        from id in (change.After?.RequiredRoutines ?? []).Except(change.Before?.RequiredRoutines ?? [])
+        select (_draft.Schema.Routine(id) ?? throw SchemaDraft.TwoDatabases()).Name;
 
     /// <summary>Each table whose rows must be judged now, with the rules that they are known to keep.</summary>
     public IEnumerable<(string Table, TableDeclaration Kept)> ToValidate =>

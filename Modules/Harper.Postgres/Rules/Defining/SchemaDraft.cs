@@ -26,6 +26,11 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     public string Database => stored.Database.Value;
 
+    /// <summary>The stored user who runs the statement. Null for the holder of a token or key.</summary>
+    public string? User { get; init; }
+
+    public Func<string, bool> IsUser { get; init; } = _ => false;
+
     public PgLowering Lowering => lowering;
 
     public PgCatalog Catalog => lowering.Context.Catalog;

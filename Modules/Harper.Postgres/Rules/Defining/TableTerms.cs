@@ -100,6 +100,10 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
 
     public PgType TypeOf(ColumnDeclaration column) => PgColumnTypes.TypeOf(column.Type, draft.Database);
 
+    public static bool NeedsSession(string function) => OfSession.Contains(function) || function.StartsWith("pg_", StringComparison.Ordinal);
+
+    public static bool IsChanging(string function) => Changing.Contains(function);
+
     public static PgExpression Stored(string text) => new(0, StoredText.Parse(text), text);
 
     public static PgTerm Uncast(PgTerm term) => term is PgTerm.Cast cast ? Uncast(cast.Value) : term;
@@ -139,7 +143,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
             if (part is PgTerm.Nested) throw PgError.Of(PgError.NotServedState, $"cannot use subquery in {place}", part.At);
             if (part is PgTerm.Parameter parameter) throw PgError.Of("42P02", $"there is no parameter ${parameter.Number}", part.At);
             if (part is PgTerm.Star) throw PgError.NotServed($"a whole row in a {place}", at: part.At);
-            if (part is PgTerm.Function call && (OfSession.Contains(call.Name) || call.Name.StartsWith("pg_", StringComparison.Ordinal)))
+            if (part is PgTerm.Function call && NeedsSession(call.Name))
                 throw PgError.NotServed($"{call.Name} within a {place}", at: part.At);
         }
     }

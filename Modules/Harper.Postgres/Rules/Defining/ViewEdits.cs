@@ -73,6 +73,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
     /// <summary><c>FROM orders</c> becomes <c>FROM sales AS orders</c>.</summary>
     public void FollowRelation(string old, string to)
     {
+        StandardBodies.RefuseRename(draft.Schema, old);
         foreach (var view in Readers(draft.Schema, old))
         {
             var reads = view.Reads.Select(source => source.Name == old ? source with { Name = to } : source);
@@ -83,6 +84,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
     /// <summary><c>FROM orders</c> becomes <c>FROM (SELECT id, total AS price FROM orders) AS orders</c>, so no other name in the view changes.</summary>
     public void FollowColumn(string relation, string old, string to)
     {
+        StandardBodies.RefuseRename(draft.Schema, relation);
         foreach (var view in Readers(draft.Schema, relation).Where(view => Readers(draft.Schema, relation, old).Contains(view) || MayMeet(view, to)))
         {
             var uses = UsesOf(view, relation);

@@ -27,7 +27,7 @@ internal sealed class IndexBinder
     public static DatabaseSchema SchemaOf(TypedIndex index) => index.Columns
         .Select(name => index.Table.Find(name)!.Type)
         .Where(type => type.Family == TypeFamily.Enum)
-        .Aggregate(DatabaseSchema.None, (schema, type) => schema.With(new EnumDeclaration(type.EnumName, type.Labels)));
+        .Aggregate(DatabaseSchema.None.WithRoutinesOf(index.Declaration), (schema, type) => schema.With(new EnumDeclaration(type.EnumName, type.Labels)));
 
     /// <inheritdoc cref="IIndexBinder.Bind"/>
     public static BoundIndex? Bind(DatabaseName database, TypedIndex index, PgLowering lowering)

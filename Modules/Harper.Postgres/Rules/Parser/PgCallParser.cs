@@ -8,7 +8,8 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
     public PgTerm.Function Parse(int at, PgName[] path)
     {
         var name = path is [_] or [{ Value: "pg_catalog" or "information_schema" }, _] ? path[^1].Value : string.Join('.', path);
-        if (path is [_, var own] && PgExtensionParser.HasFunction(own.Value)) name = own.Value;
+        if (path is [var schema, var own] && Schema.RoutineReferences.IdOf(schema.Value) is null && PgExtensionParser.HasFunction(own.Value))
+            name = own.Value;
         tokens.Expect("(");
         switch (path.Length == 1 ? name : null)
         {
@@ -26,7 +27,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
             case "normalize" or "rollup" or "cube" or "grouping":
                 throw PgError.NotServed(name.ToUpperInvariant(), at: at);
             default:
-                tokens.Calls.Add(Plain(at, name) with { Path = path });
+                tokens.Calls.Add(Plain(at, name) with { Path = tokens.IsStored && RoutineLookup.IsBuiltIn(name) ? null : path });
                 return tokens.Calls[^1];
         }
     }
@@ -74,7 +75,8 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
 
     private PgTerm.Function Plain(int at, string name)
     {
-        var (isDistinct, arguments) = (tokens.TakeAny("distinct", "all") == "distinct", tokens.Is(")") ? [] : tokens.List(terms.Parse));
+        var (names, isVariadic) = (new List<string>(), false);
+        var (isDistinct, arguments) = (tokens.TakeAny("distinct", "all") == "distinct", tokens.Is(")") ? [] : tokens.List(Argument));
         if (name == "substring" && terms.After("similar") is { } pattern) arguments.AddRange(tokens.Before("escape", pattern), terms.Parse());
         if (name == "overlay" && terms.After("placing") is { } placed) arguments.Add(placed);
         if (name is "substring" or "overlay" && tokens.IsAny("from", "for"))
@@ -93,6 +95,19 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
             Order = isWithin ? tokens.Before(")", Order()) : order,
             Filter = tokens.Take("filter", "(", "where") ? tokens.Before(")", terms.Parse()) : null,
             Over = tokens.Take("over") ? Window() : null,
+            ArgumentNames = names,
+            IsVariadic = isVariadic,
         };
+
+        PgTerm Argument()
+        {
+            isVariadic = isVariadic ? throw tokens.Unexpected() : tokens.Take("variadic");
+            if (!tokens[1].Is("=>") && !tokens[1].Is(":="))
+                return names is [] ? terms.Parse() : throw PgError.Syntax("positional argument cannot follow named argument", tokens.At);
+            var label = tokens.Label().Value;
+            names.Add(names.Contains(label) ? throw PgError.Syntax($"argument name \"{label}\" used more than once", tokens.At) : label);
+            tokens.Take();
+            return terms.Parse();
+        }
     }
 }

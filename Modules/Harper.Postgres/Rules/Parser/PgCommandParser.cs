@@ -8,7 +8,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
 {
     private static readonly string[] Refused =
     [
-        "grant", "revoke", "call", "refresh materialized view",
+        "grant", "revoke", "refresh materialized view",
         "cluster", "load", "import foreign schema", "reassign owned", "security label",
     ];
 

@@ -14,7 +14,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         "constraint", "text", "search", "access", "large", "trusted", "procedural",
     ];
 
-    private static readonly string[] Absent = ["function", "procedure", "trigger", "extension", "materialized view", "domain"];
+    private static readonly string[] Absent = ["trigger", "extension", "materialized view", "domain"];
 
     private readonly PgTableParser _tables = new(tokens, queries.Terms);
     private readonly PgSequenceParser _sequences = new(tokens);

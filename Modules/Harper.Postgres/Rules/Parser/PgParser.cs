@@ -53,6 +53,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
             : new Prepare(tokens.Name().Value, tokens.Before("as", tokens.Is("(") ? tokens.Enclosed(() => PgTypeParser.Type(tokens)) : []), Whole(ReadOrWrite)),
         "execute" => new Execute(tokens.Name().Value, tokens.Is("(") ? tokens.Enclosed(_queries.Terms.Parse) : []),
         _ when tokens.Take("lock") => PgLockParser.Statement(tokens, _queries),
+        _ when RoutineParser.IsAt(tokens) => new RoutineParser(tokens, _queries.Terms).Parse(),
         _ when PgDefinitionParser.IsAt(tokens) => new PgDefinitionParser(tokens, _queries).Parse(),
         _ => new PgCommandParser(tokens).Parse() ?? ReadOrWrite(),
     });

@@ -30,7 +30,9 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
             "current_timestamp", "current_user");
         if (!needsNoArguments && !tokens.Is("left", "(") && !tokens.Is("right", "(")) return null;
         var (at, name) = (tokens.At, tokens.Label());
-        return tokens.Is("(") ? new PgCallParser(tokens, this).Parse(at, [name]) : new Function(at, name.Value);
+        if (tokens.Is("(")) return new PgCallParser(tokens, this).Parse(at, [name]);
+        tokens.Calls.Add(new Function(at, name.Value));
+        return tokens.Calls[^1];
     }
 
     public static Constant Number(int at, string digits) => !long.TryParse(digits, out var whole) ? new(at, PgNumeric.Parse(digits), PgType.Numeric)

@@ -11,6 +11,8 @@ internal sealed class PgRoutine(PgHome home, RoutineDeclaration declared) : PgOb
     public string Name => declared.Name[Home.Prefix.Length..];
 
     public override string? Comment => declared.Comment;
+
+    public PgType TypeOf(RoutineType type, PgCatalog catalog) => RoutineTypes.Resolve(type, Home.Database, catalog);
 }
 
 /// <summary>Finds routines by name.</summary>
@@ -34,6 +36,28 @@ internal static class RoutineLookup
                from declared in catalog.SchemaOf(home.Database).Overloads(home.Stored(path[^1]).Value)
                select Of(catalog, home.Database, declared),
         ];
+    }
+
+    /// <summary>The routines that a statement such as DROP FUNCTION may mean. An earlier schema hides the same signature in later ones.</summary>
+    public static List<PgRoutine> Matching(PgCatalog catalog, RoutineName name)
+    {
+        return [.. Named(catalog, name.Path).Where(Matches).DistinctBy(one => string.Join(' ', one.Declared.Inputs.Select(input => input.Type)))];
+
+        bool Matches(PgRoutine routine) => name.Parameters is not { } written
+            || AreSame(routine, routine.Declared.Inputs, written.Where(one => one.Mode != ParameterMode.Out))
+            || (routine.Declared.IsProcedure && written.TrueForAll(one => one.Mode is null) && AreSame(routine, routine.Declared.Parameters, written));
+
+        bool AreSame(PgRoutine routine, IEnumerable<RoutineParameter> declared, IEnumerable<WrittenParameter> written) =>
+            declared.Select(one => one.Type).SequenceEqual(written.Select(one => RoutineTypes.Stored(one.Type, routine.Home.Database, catalog)));
+    }
+
+    public static Dictionary<long, PgRoutine> Numbered(PgCatalog catalog)
+    {
+        Dictionary<long, PgRoutine> all = [];
+        foreach (var database in catalog.Databases)
+            foreach (var declared in catalog.SchemaOf(database).Routines)
+                for (var routine = Of(catalog, database, declared); !all.TryAdd(routine.Oid, routine);) routine.Oid++;
+        return all;
     }
 
     public static PgRoutine Of(PgCatalog catalog, string database, RoutineDeclaration declared) =>

@@ -1,0 +1,50 @@
+using Harper.Core.Schema;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Keeps the functions in checks, indexes and generated columns computable by a database's writer, which has no session.</summary>
+internal static class StoredCalls
+{
+    /// <inheritdoc cref="IndexDeclaration.Routines"/>
+    public static IndexDeclaration WithRoutines(IndexDeclaration index, SchemaDraft draft)
+    {
+        var texts = index.Parts.Select(part => part.Expression?.Text).Append(index.Where?.Text);
+        var reached = ReachedBy(texts, draft).DistinctBy(routine => routine.Id).ToList();
+        return reached is [] ? index : index with { Routines = [.. reached] };
+    }
+
+    /// <summary>Adds the functions of an index, and the schemas in which their bodies look for each other.</summary>
+    public static DatabaseSchema WithRoutinesOf(this DatabaseSchema schema, IndexDeclaration index)
+    {
+        foreach (var routine in index.Routines ?? [])
+        {
+            schema = schema.With(routine);
+            if (routine.Name.IndexOf('.') is > 0 and var dot) schema = schema.With(new DatabaseDeclaration { Name = routine.Name[..(dot + 1)] });
+        }
+
+        return schema;
+    }
+
+    public static void CheckChange(SchemaDraft draft, RoutineDeclaration old, RoutineDeclaration routine)
+    {
+        if (HasSameResults(old, routine)) return;
+        foreach (var table in draft.Schema.UsersOfRoutine(old.Id).OfType<TableDeclaration>())
+        {
+            if (table.Indexes.FirstOrDefault(index => index.Routines?.Any(one => one.Id == old.Id) == true) is { } index)
+                throw PgError.NotServed($"changing {old.Name} while index \"{index.Name}\" uses it", "drop the index, and create it again afterwards");
+            var isStored = table.Expressions.Any(expression => RoutineReferences.IdsIn(expression.Text).Contains(old.Id));
+            if (isStored && !GraphOf(routine, draft).IsSelfContained)
+                throw PgError.NotServed($"this body for {old.Name}", $"\"{table.Name}\" calls it for each row, so it cannot use tables or the session");
+        }
+    }
+
+    private static IEnumerable<RoutineDeclaration> ReachedBy(IEnumerable<string?> texts, SchemaDraft draft) =>
+        texts.SelectMany(RoutineReferences.IdsIn).SelectMany(id => GraphOf(draft.Schema.Routine(id) ?? throw SchemaDraft.TwoDatabases(), draft).Reached);
+
+    private static CallGraph GraphOf(RoutineDeclaration routine, SchemaDraft draft) =>
+        new(RoutineLookup.Of(draft.Catalog, draft.Database, routine), draft.Catalog);
+
+    private static bool HasSameResults(RoutineDeclaration one, RoutineDeclaration other) =>
+        (one.Language, one.IsStrict, one.Volatility) == (other.Language, other.IsStrict, other.Volatility)
+        && one.Settings.SequenceEqual(other.Settings) && one.Parameters.SequenceEqual(other.Parameters) && one.Body.Trim() == other.Body.Trim();
+}
