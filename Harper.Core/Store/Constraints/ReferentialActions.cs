@@ -71,7 +71,8 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
         if (action == ReferentialAction.SetDefault) judge.RefuseOrphans(reference, left);
     }
 
-    private EncodedRecord NewValues(ReferentialAction action, Reference reference, EncodedRecord? parent)
+    /// <summary>The columns of a child that an action assigns.</summary>
+    public EncodedRecord NewValues(ReferentialAction action, Reference reference, EncodedRecord? parent)
     {
         var (table, values) = (reference.Child.Declaration!, new RecordBuilder(judge.Shapes));
         foreach (var (name, ofParent) in reference.Key.Columns.Zip(reference.Key.ParentColumns))

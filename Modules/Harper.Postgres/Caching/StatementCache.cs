@@ -37,7 +37,7 @@ internal sealed class StatementCache(IDatabaseDirectory databases, long maxBytes
     public CachedText? Add(object key, PgStatement statement)
     {
         var bytes = statement.Bytes + (2L * statement.Text.Length);
-        var isRepeated = statement is PgStatement.Read or PgStatement.Insert or PgStatement.Change
+        var isRepeated = statement is PgStatement.Read or PgStatement.Insert or PgStatement.Change or PgStatement.WithWrites
             or PgStatement.Command { Name: null } or PgStatement.Set { Tag: not "SET" };
         return isRepeated && bytes < MaxStatementBytes ? Add(key, statement, bytes) : null;
     }

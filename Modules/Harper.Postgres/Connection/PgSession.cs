@@ -45,6 +45,8 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     /// <summary>Runs a nested statement that is neither a query nor a write, and returns its tag.</summary>
     public Func<PgPortal, ValueTask<string>>? RunNestedUtility { get; set; }
 
+    public TriggerCalls Triggers => field ??= new(this);
+
     public DdlAudit Audit => field ??= new(this);
 
     /// <summary>That of the running statement.</summary>

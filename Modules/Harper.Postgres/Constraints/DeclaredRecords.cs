@@ -50,7 +50,7 @@ internal sealed class DeclaredRecords
         if (isHidden) new ValueWriter(_buffer).Raw(RowSpace.ValueOf(_table, Rows.HiddenKeys.Next()));
         for (var place = 0; place < _plan.Inserted!.Count; place++)
         {
-            Append(values[place]);
+            Append(values[place], _buffer);
             isPlain &= values[place] is not null || _plan.Inserted[place].Attribute is { Nullable: true, IsPrimaryKey: false };
         }
 
@@ -70,7 +70,7 @@ internal sealed class DeclaredRecords
         var after = RecordBuilder.Overlay(before, patch, judge.Shapes);
         judge.CheckRow(_declared, after);
         if (KeyOf(after) is var moved && moved == key) return (new RowChange(_table, key, before, after), Write(key, WriteMode.Update, patch, condition));
-        RefuseMove();
+        RefuseMove(_plan.Table, _caller);
         var asRead = new WriteCondition { Match = [RecordTag.Of(before, null)] };
         return (new RowChange(_table, moved, before, after) { MovedFrom = key }, Write(key, WriteMode.Delete, EncodedRecord.Empty, asRead));
     }
@@ -112,18 +112,18 @@ internal sealed class DeclaredRecords
     {
         _changed ??= _constraints.Judge.Shapes.Intern([.. columns.Select(column => column.Name)]);
         _buffer.BeginRecord();
-        foreach (var value in values.Take(columns.Count)) Append(value);
+        foreach (var value in values.Take(columns.Count)) Append(value, _buffer);
         return new EncodedRecord(_changed, _buffer.Written.ToArray());
     }
 
-    private void Append(object? value)
+    public static void Append(object? value, RecordBuffer to)
     {
-        var start = _buffer.Length;
+        var start = to.Length;
 
         // Adding zero turns minus zero into the zero that indexes know.
-        if (value is double number) new ValueWriter(_buffer).Number(number + 0.0);
-        else SqlCodec.Encode(value, new ValueWriter(_buffer));
-        if (Counter.TryReadAdd(_buffer.Written[start..], out _)) throw PgError.NotServed("a JSON object with __op__");
+        if (value is double number) new ValueWriter(to).Number(number + 0.0);
+        else SqlCodec.Encode(value, new ValueWriter(to));
+        if (Counter.TryReadAdd(to.Written[start..], out _)) throw PgError.NotServed("a JSON object with __op__");
     }
 
     private RecordKey KeyOf(in EncodedRecord row) => RowSpace.KeyOf(_table, StoredValues.In(row, _table.PrimaryKey));
@@ -132,10 +132,11 @@ internal sealed class DeclaredRecords
         new(_table.Name, key, mode, value) { Condition = condition, Source = WriteSource.Complete, Form = _form };
 
     /// <summary>A row with another key is stored as a delete and an insert, and a rule by row judges it as these.</summary>
-    private void RefuseMove()
+    public static void RefuseMove(PgTable table, Caller caller)
     {
-        if (!IsByCluster) throw PgError.NotServed("changing a primary key outside an agreed table", "insert a new row and delete the old one");
-        if (_caller.Rules is not null && _plan.Table.HidesRows && !_plan.Table.Permission.Granted.HasFlag(Grants.Insert | Grants.Delete))
-            throw PgError.Of("42501", $"permission denied for table {_table.Name}: under a rule by row, changing a primary key needs insert and delete");
+        if (!table.Definition.Declaration!.Placement.IsByCluster)
+            throw PgError.NotServed("changing a primary key outside an agreed table", "insert a new row and delete the old one");
+        if (caller.Rules is not null && table.HidesRows && !table.Permission.Granted.HasFlag(Grants.Insert | Grants.Delete))
+            throw PgError.Of("42501", $"permission denied for table {table.StoredName}: under a rule by row, changing a primary key needs insert and delete");
     }
 }

@@ -84,8 +84,20 @@ internal sealed class PgConstraints
     /// <param name="isAlone">The statement is its whole transaction, so nothing can be deferred.</param>
     public void EndStatement(bool isAlone)
     {
+        if (!_context.Settings.IsReplica) new ReferentialActions(Judge).Take(_changes);
+        CheckChanges(isAlone);
+    }
+
+    /// <summary>The same for rows that earlier steps have written, and whose actions have been taken.</summary>
+    public void CheckWritten(List<RowChange> changes)
+    {
+        _changes.AddRange(changes);
+        CheckChanges(isAlone: false);
+    }
+
+    private void CheckChanges(bool isAlone)
+    {
         var hasForeignKeys = !_context.Settings.IsReplica;
-        if (hasForeignKeys) new ReferentialActions(Judge).Take(_changes);
         if (Rows.IsFiltered) RefuseHeirs();
         if (MayTakeOverKeys() && Rows.MayLackTables) RefuseHeirsOfKeys();
         foreach (var change in _changes)

@@ -5,6 +5,7 @@ using Harper.Core.Keys;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql;
@@ -101,13 +102,30 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     public override bool HasAll(TableDefinition table) => data.Access.Databases.Find(database)?.Engine.Positions.HasOnlySomeRows(table.Name) != true;
 
-    public override void Write(RowChange change, EncodedRecord patch)
+    /// <summary>A copy that outlives the snapshot, with the long texts that are stored beside the row.</summary>
+    public EncodedRecord Detached(EncodedRecord row)
     {
-        var asRead = new WriteCondition { Match = [RecordTag.Of(change.Before!.Value, null)] };
-        if (change.MovedFrom is { } former) Add(change.Table, former, WriteMode.Delete, EncodedRecord.Empty, null, asRead);
-        if (change.After is not { } after) Add(change.Table, change.Key, WriteMode.Delete, EncodedRecord.Empty, null, asRead);
-        else if (change.MovedFrom is null) Add(change.Table, change.Key, WriteMode.Update, patch, after, asRead);
-        else Add(change.Table, change.Key, WriteMode.Insert, after, after, WriteCondition.New);
+        row = View.HasBlobs ? BlobValue.WithTexts(row, View.ReadContent) : row;
+        return row with { Values = row.Values.ToArray() };
+    }
+
+    public override void Write(RowChange change, EncodedRecord patch) => Write(change, patch, WriteSource.Action);
+
+    public void Write(RowChange change, EncodedRecord patch, WriteSource source)
+    {
+        var asRead = change.Before is { } before ? new WriteCondition { Match = [RecordTag.Of(before, null)] } : null;
+        var deletion = new LocalWrite(change.Table.Name, change.MovedFrom ?? change.Key, WriteMode.Delete, EncodedRecord.Empty)
+        {
+            Condition = asRead,
+            Source = source,
+            Form = change.Table.Declaration!.FormWithDefaults(),
+        };
+        if (change.MovedFrom is not null || change.After is null) Add(change.Table, deletion, after: null);
+        if (change.After is not { } after) return;
+        var isRandom = change.Table.PrimaryKey == TableDeclaration.HiddenKey;
+        var write = change is { Before: not null, MovedFrom: null } ? deletion with { Mode = WriteMode.Update, Value = patch }
+            : deletion with { Key = change.Key, Mode = WriteMode.Insert, Value = after, Condition = WriteCondition.New, HasRandomKey = isRandom };
+        Add(change.Table, write, after);
     }
 
     public override long Next(string sequence) => sequences is null ? throw PgError.NotServed("nextval in this place")
@@ -164,11 +182,10 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         return _intents[table.Name] = (intents, table with { IgnoresIntents = true });
     }
 
-    private void Add(TableDefinition table, RecordKey key, WriteMode mode, EncodedRecord value, EncodedRecord? after, WriteCondition condition)
+    private void Add(TableDefinition table, LocalWrite write, EncodedRecord? after)
     {
         if (!_tables.TryGetValue(table, out var known)) _tables[table] = known = new PgTable(database, table, context.Catalog);
-        var form = table.Declaration!.FormWithDefaults();
-        var write = new LocalWrite(table.Name, key, mode, value) { Condition = condition, Source = WriteSource.Action, Form = form };
-        Pending = Pending.With(known, SqlKeyOf(table, key), after, write, default, isUnseen: after is { } record && !Shows(table, key, record));
+        var isUnseen = write.Source == WriteSource.Action && after is { } record && !Shows(table, write.Key, record);
+        Pending = Pending.With(known, SqlKeyOf(table, write.Key), after, write, default, isUnseen);
     }
 }

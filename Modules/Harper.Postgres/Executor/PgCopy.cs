@@ -8,6 +8,9 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
 {
     private readonly PgReplies _replies = channel.Replies;
 
+    /// <summary>Set if the table has triggers.</summary>
+    private CopySpool? _spool;
+
     public async Task<long> SendAsync(StatementResult rows)
     {
         var (columns, count) = (rows.Columns!, 0L);
@@ -28,7 +31,8 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
         var table = await session.Transaction.Locks.WithCurrentNamesAsync(() => DescribeAsync((PgStatement.CopyIn)prepared.Statement)).ConfigureAwait(false);
         await channel.FlushAsync().ConfigureAwait(false);
         var (data, load, mayLoad) = (new CopyPieces(format), new PgLoad(session, prepared, [], cancellation), PgLoad.IsPossible(table, session));
-        var mayBeLarge = !mayLoad && LargeStatement.IsPossible(table, session);
+        mayLoad &= _spool is null;
+        var mayBeLarge = !mayLoad && _spool is null && LargeStatement.IsPossible(table, session);
         LargeStatement? large = null;
         var most = session.Parts.Sql.Operations.MaxTransactionBytes;
         while (await channel.ReadAsync(session.Parts.Limits.Holding, leaving: CancellationToken.None).ConfigureAwait(false) is { Kind: not 'c' } message)
@@ -41,6 +45,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
                 throw PgError.Of("54000", $"COPY takes at most {most >> 20} MiB: load a larger file with harper import");
             session.Hold(2L * (data.Bytes + message.Rest.Length));
             data.Add(message.Rest.Span);
+            _spool?.TakeFrom(data);
             if (mayBeLarge && large is null && PendingRows.ExceedsBuffer(data.Rows, 2L * data.Bytes))
             {
                 large = new LargeStatement(session, prepared, [], table, cancellation);
@@ -55,6 +60,8 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
         }
 
         await session.CheckRightsAsync().ConfigureAwait(false);
+        if (_spool?.ReadAll().Append(data.Rest()) is { } pieces)
+            return await new StepwiseWrite(session, prepared, [], cancellation) { Copied = pieces }.RunAsync().ConfigureAwait(false);
         if (large is not null) return await large.FinishCopyAsync(data).ConfigureAwait(false);
         if (!load.HasBegun)
             return await session.Transaction.WriteAsync(new PgWrite(session, prepared, [], data.Rest().Data), isLast, cancellation).ConfigureAwait(false);
@@ -69,6 +76,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
         using var host = session.HostOf(copy, default);
         var plan = new WriteLowering(copy, await PgLowering.OfAsync(copy, session.Transaction.ContextOf(host), [], null).ConfigureAwait(false));
         if (LargeTransaction.CanHaveIntents(plan.Table.Definition)) _ = PgWrite.Open(plan, host.Session);
+        if (plan.IsStepwise) _spool = new CopySpool(session.Transaction);
         _replies.BeginCopy(isIn: true, format, [.. plan.Inserted!.Select(column => new PgField(column.Name, column.Type))]);
         return plan.Table;
     }

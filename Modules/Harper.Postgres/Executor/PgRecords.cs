@@ -346,7 +346,7 @@ internal sealed class PgRecords(
         var shown = plan.Returning is null ? EncodedRecord.Empty : after ?? before!.Value;
         lowering.Run.Hold(Pending.Bytes - bytes + shown.Values.Length);
         if (before is null && plan.Change is not null) _met.TryAdd(key, _met.Count);
-        plan.Written.Add(new RowAtHand(shown, row));
+        plan.Written.Add(new RowAtHand(shown, row) { Existed = before is not null || _moved is not [] });
     }
 
     private EncodedRecord After(EncodedRecord? before, EncodedRecord written)

@@ -56,6 +56,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public IntentWaits IntentWaits => field ??= new(parts, this);
 
+    public TriggerState TriggerState { get; set; } = TriggerState.None;
+
     public PgSequences Sequences { get; } = new(parts);
 
     /// <summary>Null: each statement reads a moment of its own, or none has run yet.</summary>
@@ -82,7 +84,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public PendingRows Pending => _now.Pending;
 
-    public long Bytes => Pending.Bytes + _repeatedBytes + PendingNotifications.MemoryBytes;
+    public long Bytes => Pending.Bytes + Pending.Deferred.TriggerBytes + _repeatedBytes + PendingNotifications.MemoryBytes;
 
     /// <summary>False: it ends with its query, or at the next Sync.</summary>
     public bool IsInBlock { get; set; }
@@ -99,6 +101,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         Pending = Pending,
         Set = Set,
         Locks = locks,
+        Trigger = TriggerState,
         Counters = Sequences,
         Cursors = Cursors,
         Sessions = Sessions,
@@ -207,6 +210,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
             return await write.LoadAsync(large.Table, cancellation).ConfigureAwait(false);
         }
 
+        if (ReferenceEquals(told, PgWritten.NeedsSteps)) return await write.RunStepwiseAsync(cancellation).ConfigureAwait(false);
         _now = _now with { Pending = pending };
         if (_repeated?.Count == MostRepeated || !pending.UncheckedTables.IsEmpty) _repeated = null;
         if (!ReferenceEquals(notifications, PendingNotifications)) _repeated = null;

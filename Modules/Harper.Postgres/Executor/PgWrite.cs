@@ -14,6 +14,9 @@ namespace Harper.Actors.Postgres;
 /// <summary>The answer to a write.</summary>
 internal sealed record PgWritten(string Tag, PgField[]? Columns, object?[][] Rows)
 {
+    /// <summary>Stands for the answer of a statement that has not run, because it needs a <see cref="StepwiseWrite"/>.</summary>
+    public static readonly PgWritten NeedsSteps = new("", null, []);
+
     /// <summary>The rows of a large statement, in place of <see cref="Rows"/>. They can be read until the transaction ends.</summary>
     public IEnumerable<object?[]>? Spilled { get; init; }
 }
@@ -63,10 +66,15 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
                 await locks.BeginAsync(isAlone && reason is null, isBlind).ConfigureAwait(false);
             }
 
+            if (locks.NeedsSteps) return new((pending, PgWritten.NeedsSteps));
             isBlind &= locks.IsOptimistic;
             try
             {
                 return await locks.RunOnceAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation), reason).ConfigureAwait(false);
+            }
+            catch (NeedsStepsException)
+            {
+                return new((pending, PgWritten.NeedsSteps));
             }
             finally
             {
@@ -76,6 +84,9 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         (_mayBecomeLoad, _hasAnswered) = (false, true);
         return outcome;
     }
+
+    public Task<PgWritten> RunStepwiseAsync(CancellationToken cancellation) =>
+        new StepwiseWrite(session, prepared, values, cancellation) { Copied = [new CopyPiece(copied)] }.RunAsync();
 
     /// <summary>Runs a statement that has thrown <see cref="BufferExceededException"/>.</summary>
     public Task<PgWritten> RunLargeAsync(PgTable table, CancellationToken cancellation) =>
@@ -128,6 +139,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         {
             Pending = pending,
             Locks = locks,
+            Trigger = session.Transaction.TriggerState,
             Sequences = _sequences,
             Counters = session.Transaction.Sequences,
             Notifications = session.Notifications,
@@ -135,6 +147,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         ReleaseBound();
         _bound = await session.Parts.Statements.BindAsync(prepared, session, context, values).ConfigureAwait(false);
         var (lowering, plan) = (_bound.Lowering, _bound.Write!);
+        if (plan.IsStepwise) throw new NeedsStepsException();
         _callsRoutines |= lowering.AwaitsCalls;
         if (_callsRoutines && !locks.CallsRoutines) throw new RestartException(RestartReason.LockBusy);
         var (columns, access) = (prepared.Checked(_bound.Columns), Open(plan, host.Session));
@@ -172,9 +185,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             host.Session.Discard();
         }
 
-        var verb = _statement is PgStatement.CopyIn ? "COPY" : plan.Mode == WriteMode.Insert ? "INSERT 0"
-            : plan.Mode == WriteMode.Update ? "UPDATE" : "DELETE";
-        return (plan, records, new PgWritten($"{verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false)));
+        return (plan, records, new PgWritten($"{plan.Verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false)));
     }
 
     private void ReleaseBound()

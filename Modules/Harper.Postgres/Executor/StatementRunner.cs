@@ -129,9 +129,15 @@ internal sealed class StatementRunner(PgSession session)
         var query = BoundStatement.QueryOf(explain.Inner);
         if (explain.IsAnalyzed) return lowering.AnalyzeAsync(lowering.Query(query!).Query);
         var write = explain.Inner is Write written ? new WriteLowering(written, lowering) : null;
-        var plan = lowering.Plan(write?.NewRows ?? write?.Change!.Query ?? lowering.Query(query!).Query);
+        var parts = write?.With?.Parts ?? [new StatementPart { Write = write, Output = write is null ? lowering.Query(query!) : null }];
+        return parts.SelectMany(part => Steps(part.Write, part.Output, lowering)).ToList().ToAsyncEnumerable();
+    }
+
+    private static IEnumerable<object?[]> Steps(WriteLowering? write, Lowered? query, PgLowering lowering)
+    {
+        var plan = lowering.Plan(write?.NewRows ?? write?.Change!.Query ?? query!.Query);
         var target = write is null ? null : new SqlTarget(write.Table.Database, write.Table.Definition.Name, write.Mode, []);
-        return PlanSteps.Of(plan, target).ToAsyncEnumerable();
+        return PlanSteps.Of(plan, target);
     }
 
     private async ValueTask<StatementResult> ExecuteAsync(

@@ -39,6 +39,8 @@ internal sealed class PgContext(ISqlHost? host, PgSettings settings, DateTimeOff
     /// <summary>Null: the context is that of one row.</summary>
     public ISequenceCounters? Counters { get; init; }
 
+    public TriggerState Trigger { get; init; } = TriggerState.None;
+
     /// <summary>The names of the session's open cursors.</summary>
     public IEnumerable<string> Cursors { get; init; } = [];
 

@@ -81,6 +81,7 @@ internal sealed class ConstrainedWrites
             return new(CommitRejection.ConditionFailed, $"The sequence {WriteCondition.StaleRead}");
         try
         {
+            if (write.Source == WriteSource.Client && row.Table.Definition.Declaration is { Triggers: not null }) RefuseTriggers(write, row, kind);
             if (row.Table.Definition.Declaration is not { } table) value = Draw(row, value);
             else if (kind != ChangeKind.Delete) (kind, value) = Completed(table, write, row, kind, value);
             _takesActions |= write.Source == WriteSource.Client && row.Table.Definition.Declaration is not null;
@@ -132,6 +133,14 @@ internal sealed class ConstrainedWrites
     private bool IsOvertaken(Violation? violation) => !_takesActions && violation is { Kind: ViolationKind.HasChildren }
         && _rows.Schema.Table(violation.Table)!.ForeignKeys.First(key => key.Name == violation.Constraint) is var key
         && (key.OnDelete > ReferentialAction.Restrict || key.OnUpdate > ReferentialAction.Restrict);
+
+    private void RefuseTriggers(in LocalWrite write, PendingRow row, ChangeKind kind)
+    {
+        var table = row.Table.Definition.Declaration!;
+        var operation = kind == ChangeKind.Delete ? TriggerEvents.Delete : _rows.Now(row) is null ? TriggerEvents.Insert : TriggerEvents.Update;
+        TriggerGuard.Refuse(table, operation, "This write");
+        if (write.ExpiresAt is not null) TriggerGuard.Refuse(table, TriggerEvents.Delete, "The expiry of this row");
+    }
 
     private bool TakeActions(List<RowChange> changes)
     {

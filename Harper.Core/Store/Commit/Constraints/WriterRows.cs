@@ -83,6 +83,7 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
     public override void Write(RowChange change, EncodedRecord patch)
     {
         var table = group.State.Tables[change.Table.Name];
+        TriggerGuard.Refuse(change.Table.Declaration!, change.After is null ? TriggerEvents.Delete : TriggerEvents.Update, "The action of a foreign key");
         if (change.MovedFrom is { } former) Add(group.Find(table, former), ChangeKind.Delete, EncodedRecord.Empty);
         var row = group.Find(table, change.Key);
         if (change.After is not { } after) Add(row, ChangeKind.Delete, EncodedRecord.Empty);

@@ -22,6 +22,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     public ImmutableArray<ForeignKeyDeclaration> ForeignKeys { get; init; } = [];
 
+    /// <summary>In the order of their names. Null if there are none, so that earlier releases read the same text.</summary>
+    public ImmutableArray<TriggerDeclaration>? Triggers { get; init; }
+
     public TablePlacement Placement { get; init; } = TablePlacement.Agreed;
 
     /// <summary>REST, GraphQL and MQTT serve it under its name.</summary>
@@ -45,6 +48,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
         .Concat(Indexes.SelectMany(index => index.Routines ?? []).Select(routine => routine.Id));
 
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
+
+    internal ImmutableArray<TriggerDeclaration> AllTriggers => Triggers ?? [];
 
     internal bool HasGenerated => Columns.Any(column => column.Generated is not null);
 
@@ -85,6 +90,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     public ColumnDeclaration? Find(string column) => Columns.FirstOrDefault(one => one.Name == column);
 
+    public TableDeclaration WithTriggers(IEnumerable<TriggerDeclaration> triggers) =>
+        this with { Triggers = triggers.OrderBy(one => one.Name, StringComparer.Ordinal).ToImmutableArray() is [_, ..] all ? all : null };
+
     /// <summary>Gives the column its number.</summary>
     public TableDeclaration WithColumn(ColumnDeclaration column) =>
         this with { Columns = Columns.Add(column with { Number = LastColumn + 1 }), LastColumn = LastColumn + 1 };
@@ -95,13 +103,14 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     /// <summary>
     /// Stands for <see cref="TableLife.Form"/> in a write whose session has computed defaults and generated values, so that the leader refuses one that has
-    /// used former ones. It is even, and so never equals that odd number.
+    /// used former ones, or has missed a trigger. It is even, and so never equals that odd number.
     /// </summary>
     internal int FormWithDefaults()
     {
         var hash = (ulong)(uint)Life.Form;
         foreach (var column in Columns)
             if ((column.Default ?? column.Sequence ?? column.Generated?.Text) is { } text) hash = (hash * 31) + StableHash.Of(text) + (uint)column.Number;
+        foreach (var trigger in AllTriggers) hash = (hash * 31) + StableHash.Of(trigger.Name) + (uint)trigger.Events + (uint)trigger.Mode;
         return ((int)hash << 2) | 2;
     }
 

@@ -54,6 +54,13 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
         _searched[name] = spans is null || table.Definition.IsPending || known?.Count > ReadSpan.MaxOfTable ? null : known;
     }
 
+    /// <summary>A serializable transaction that has seen a key to be free must not be told that it is taken.</summary>
+    public void RefuseChangedConflict(WriteDependencies run, DataSession reads, Caller caller)
+    {
+        if (run.Locks.Conflicts is [.., var (wanted, table, _, _)] && reads.HasChanged(run.Locks.Database, table.Name, [wanted.Key]))
+            RefuseChangedReads(run.Locks.Database, table.Name, caller);
+    }
+
     /// <summary>Fails if what the transaction has read of a table has changed since its snapshot.</summary>
     public void RefuseChangedReads(DatabaseName database, TableName table, Caller caller)
     {

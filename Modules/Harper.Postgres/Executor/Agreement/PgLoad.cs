@@ -117,6 +117,7 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
         var (context, sequences) = (_transaction.ContextOf(host), new SequenceCalls(session, mayWrite: true));
         var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
         var plan = new WriteLowering(_statement, lowering);
+        if (plan.IsStepwise) throw PgTransaction.Overtaken();
         _ = PgWrite.Open(plan, host.Session);
         var records = await sequences.RunAsync(() =>
         {

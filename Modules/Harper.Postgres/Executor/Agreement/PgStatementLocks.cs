@@ -30,10 +30,17 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     /// <summary>The table that the statement writes, if that is agreed.</summary>
     private PgTable? _target;
+    private PgTable[] _otherTargets = [];
     private bool _isCurrent = true, _isByKey, _onlyInserts, _canRestart;
 
     /// <summary>The statement is its own transaction and takes no locks. The leader checks at the commit that they are free.</summary>
     public bool IsOptimistic { get; private set; }
+
+    /// <summary>It is a <see cref="StepwiseWrite"/>, which locks its tables and catches up before it reads anything.</summary>
+    public bool IsStepwise { get; init; }
+
+    /// <summary>It has to become one, so <see cref="BeginAsync"/> has asked the leader for nothing.</summary>
+    public bool NeedsSteps { get; private set; }
 
     /// <summary>Null if the parameters are not known, so that the statement may depend on any row.</summary>
     public PgPrepared? Prepared { get; init; }
@@ -66,7 +73,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
             await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
         if (CallsRoutines) await CatchUpForRoutinesAsync().ConfigureAwait(false);
         if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(isBlind).ConfigureAwait(false);
-        if (statement is not PgStatement.Show) _transaction.NoteQuery();
+        if (statement is not PgStatement.Show && !NeedsSteps) _transaction.NoteQuery();
     }
 
     /// <summary>For a statement that runs once, and sends its rows while they are read.</summary>
@@ -166,7 +173,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if (hasMissed && !IsCurrent)
         {
             await BecomeCurrentAsync().ConfigureAwait(false);
-            if (Host.Session.HasChanged(table.Database, table.Definition.Name)) throw new RestartException(RestartReason.StaleRead);
+            if (Host.Session.HasChanged(table.Database, table.Definition.Name) || HasNewSchema(plan)) throw new RestartException(RestartReason.StaleRead);
         }
 
         IsOptimistic = IsOptimistic && await WriteLocks.MaySkipAsync(run).ConfigureAwait(false);
@@ -183,10 +190,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if (_dependencies is not { } run) return;
         IsOptimistic = false;
         await WriteLocks.AcquireAsync(run).ConfigureAwait(false);
-
-        // A serializable transaction that has seen a key to be free must not be told that it is taken.
-        if (run.Locks.Conflicts is [.., var (wanted, table, _, _)] && Host.Session.HasChanged(run.Locks.Database, table.Name, [wanted.Key]))
-            _transaction.Isolation?.RefuseChangedReads(run.Locks.Database, table.Name, session.Caller);
+        _transaction.Isolation?.RefuseChangedConflict(run, Host.Session, session.Caller);
     }
 
     public void NoteRead(PgTable table)
@@ -311,6 +315,9 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         }
 
         _target = named.Target;
+        _otherTargets = named.OtherTargets;
+        if (IsStepwise) return LockTablesAsync(relations);
+        if (NeedsSteps = named.IsStepwise) return Task.CompletedTask;
         _isByKey = named.IsByKey;
         var (hasMoment, needsMoment) = (_transaction.Isolation is not null, _transaction.Settings.ReadsOneMoment);
 
@@ -336,7 +343,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
             var hasAsked = await _locks.TakeAsync(tables.Key, TableLocksOf(tables), cancellation).ConfigureAwait(false);
             if (hasMoment) continue;
             if (tables.Key == _target?.Database && _target.Definition.Declaration is null) await BecomeCurrentAsync().ConfigureAwait(false);
-            else if (!hasAsked && tables.Any(table => table == _target || statement.LocksRows || (IsLinearizable(table) && !readsHere)))
+            else if (!hasAsked && tables.Any(table => table == _target || IsStepwise || statement.LocksRows || (IsLinearizable(table) && !readsHere)))
                 await _locks.CatchUpAsync(tables.Key, cancellation).ConfigureAwait(false);
         }
 
@@ -350,8 +357,9 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     private IEnumerable<WantedLock> TableLocksOf(IEnumerable<PgTable> tables) =>
         from table in tables
-        where (table == _target ? !IsOptimistic : statement.LocksRows) && MayLock(table)
-        select WantedLock.OfTable(table.Database, table.Definition.Name, table == _target ? LockMode.RowExclusive : LockMode.RowShare);
+        let isWritten = table == _target || _otherTargets.Contains(table)
+        where (isWritten ? !IsOptimistic : statement.LocksRows) && MayLock(table)
+        select WantedLock.OfTable(table.Database, table.Definition.Name, isWritten ? LockMode.RowExclusive : LockMode.RowShare);
 
     private bool IsLinearizable(PgTable table) => table.Definition.Declaration is not null || _locks.Leases.IsLeased(table.Database, table.Definition.Name);
 

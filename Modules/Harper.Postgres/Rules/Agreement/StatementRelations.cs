@@ -11,6 +11,9 @@ internal sealed class StatementRelations
         if (statement is PgStatement.Write write)
         {
             Target = catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
+            IsStepwise = write is PgStatement.WithWrites
+                || (Target is not null && TriggerReach.MayFire(write, Target.Definition.Declaration, catalog.SchemaOf(Target.Database.Value)));
+            if (write is PgStatement.WithWrites several) OtherTargets = [.. several.Writes.Select(one => catalog.Find(one.Table.Path)).OfType<PgTable>()];
             IsByKey = Target is not null && !statement.LocksRows && NarrowStatements.IsByKey(statement, Target);
         }
         else if (!statement.LocksRows && All is [PgTable first, ..] && All.TrueForAll(relation => IsDeclaredIn(relation, first.Database)))
@@ -24,6 +27,12 @@ internal sealed class StatementRelations
 
     /// <summary>The table that the statement writes, if that is strongly consistent.</summary>
     public PgTable? Target { get; }
+
+    /// <summary>The tables of its writes within WITH.</summary>
+    public PgTable[] OtherTargets { get; } = [];
+
+    /// <inheritdoc cref="WriteLowering.IsStepwise"/>
+    public bool IsStepwise { get; }
 
     /// <inheritdoc cref="NarrowStatements.IsByKey"/>
     public bool IsByKey { get; }

@@ -106,9 +106,11 @@ internal sealed class FromLowering(PgScope outer)
         if (written.Path is [var name] && outer.Common.TryGetValue(name.Value, out var common))
         {
             var names = PgNamespace.Of(written, name.Value, common.Read().ColumnsAs(alias));
+            if (_statement.Materialized.TryGetValue(common.Name, out var rows)) return new Joined([Lowered.SourceOf(rows, alias)], names);
             return new Joined([new TableSource(written.At, DatabaseName.Data, new TableName(common.Name), alias)], names);
         }
 
+        if (!catalog.IsWithinView && _statement.Context.Trigger.Find(written.Path) is { } transition) return transition.Lower(written, _statement);
         var found = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path, written.At);
         var read = Relation(written, found, alias, where);
         if (outer.Uses is null || found is not (PgTable or PgView)) return read;

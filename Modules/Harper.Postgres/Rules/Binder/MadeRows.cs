@@ -19,6 +19,10 @@ internal sealed class MadeRows(IEnumerable<string> names, long estimate, Func<IA
     /// <summary>The columns that are those of the inner rows.</summary>
     private (int First, int End) Handed { get; init; }
 
+    /// <summary>Rows that are known, with columns that are named as those of a <see cref="Lowered"/>.</summary>
+    public static MadeRows Of(IEnumerable<object?[]> rows, int count, int width) =>
+        new(Enumerable.Range(0, width).Select(Lowered.NameOf), count, rows.ToAsyncEnumerable);
+
     /// <summary>The rows of a SELECT whose first columns are lists. Each gives one row for each place in its lists.</summary>
     /// <param name="least">How many rows one with empty lists gives.</param>
     public static Provided Expanded(SelectStatement select, int lists, int least) => new(scope =>

@@ -52,6 +52,9 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     /// <summary>The sources that are tables or records of them, by their aliases.</summary>
     public Dictionary<string, TableUse> Uses => field ??= [];
 
+    /// <summary>The WITH queries that have run before their readers, by their names in the engine.</summary>
+    public Dictionary<string, Provided> Materialized => field ??= [];
+
     public Dictionary<Relation, LateralRows> Laterals => field ??= new(ReferenceEqualityComparer.Instance);
 
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)

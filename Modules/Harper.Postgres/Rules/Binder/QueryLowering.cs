@@ -36,9 +36,7 @@ internal sealed class QueryLowering(PgScope scope)
     public (PgScope Scope, List<CommonTable> Tables) With(List<PgCommon> written)
     {
         var (inner, tables) = (scope, new List<CommonTable>());
-        if (written.DistinctBy(common => common.Name).Count() < written.Count)
-            throw PgError.Of("42712", "a WITH query name is specified more than once", written[0].At);
-        foreach (var common in written is [{ MayRecur: true }, _, ..] ? InDependencyOrder(written) : written)
+        foreach (var common in InBindingOrder(written))
         {
             var (name, known, isRead) = (_statement.NewName(), default(Lowered), false);
             var later = inner with { Common = inner.Common.SetItem(common.Name, (name, Read)) };
@@ -63,6 +61,13 @@ internal sealed class QueryLowering(PgScope scope)
         }
 
         return (inner, tables);
+    }
+
+    public IEnumerable<PgCommon> InBindingOrder(List<PgCommon> written)
+    {
+        if (written.DistinctBy(common => common.Name).Count() < written.Count)
+            throw PgError.Of("42712", "a WITH query name is specified more than once", written[0].At);
+        return written is [{ MayRecur: true }, _, ..] ? InDependencyOrder(written) : written;
     }
 
     /// <summary>The query with other values in place of its columns. It keeps the rows and the order that it had.</summary>

@@ -10,7 +10,15 @@ using Harper.Core.Values;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A record that a write has at hand, and other values that belong to it.</summary>
-internal readonly record struct RowAtHand(EncodedRecord Record, object?[] Others);
+internal readonly record struct RowAtHand(EncodedRecord Record, object?[] Others)
+{
+    public const int OfExisted = -1;
+
+    /// <summary>The write has not inserted the record.</summary>
+    public bool Existed { get; init; }
+
+    public object? Other(int place) => place != OfExisted ? Others[place] : Existed ? 1d : 0d;
+}
 
 /// <summary>One place at which a statement reads a stored table, or records of it that are at hand.</summary>
 internal sealed class TableUse(PgTable table, PgLowering statement)
@@ -75,13 +83,13 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
         return Lowered.SourceOf(
             new Provided(_ => new MadeRows(
                 [.. Used, .. _others.ToList().Select(Other)], rows.Count,
-                () => rows.Select(object?[] (row) => [.. ValuesOf(row.Record), .. _others.Select(place => row.Others[place])]).ToAsyncEnumerable())),
+                () => rows.Select(object?[] (row) => [.. ValuesOf(row.Record), .. _others.Select(place => row.Other(place))]).ToAsyncEnumerable())),
             Alias);
     }
 
     /// <param name="name">Of an attribute, or one that <see cref="Other"/> has given.</param>
     public object? ValueOf(RowAtHand row, string name) =>
-        Used.Contains(name) ? table.ValueOf(row.Record, name) : row.Others[int.Parse(name.AsSpan(1), CultureInfo.InvariantCulture)];
+        Used.Contains(name) ? table.ValueOf(row.Record, name) : row.Other(int.Parse(name.AsSpan(1), CultureInfo.InvariantCulture));
 
     /// <summary>The table as the transaction has left it: the stored records that it has not written, and then its own.</summary>
     /// <param name="narrowing">Holds for all rows that the statement needs.</param>

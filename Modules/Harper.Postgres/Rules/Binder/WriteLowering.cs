@@ -11,27 +11,54 @@ internal sealed record ChangePlan(SelectStatement Query, List<PgColumn> Columns,
 /// <summary>Lowers an INSERT, an UPDATE or a DELETE to the queries that give its values.</summary>
 internal sealed class WriteLowering
 {
+    /// <summary>Programs compare this system column with 0 to learn whether an upsert has inserted its row.</summary>
+    private const string Xmax = "xmax";
+
     private readonly PgLowering _statement;
     private readonly PgScope _scope;
     private readonly List<CommonTable> _with;
     private readonly bool _returns;
 
-    public WriteLowering(PgStatement.Write write, PgLowering statement)
+    /// <param name="outer">Has the WITH queries of the statement, if the write is only a part of it.</param>
+    public WriteLowering(PgStatement.Write write, PgLowering statement, PgScope? outer = null)
     {
+        Statement = write;
         (_statement, _returns, var catalog) = (statement, write.Returning is not [], statement.Context.Catalog);
-        (_scope, _with) = new QueryLowering(new PgScope(statement)).With(write.With);
+        (_scope, _with) = new QueryLowering(outer ?? new PgScope(statement)).With(write is PgStatement.WithWrites ? [] : write.With);
+        if (write is PgStatement.WithWrites several)
+        {
+            With = new WithLowering(several, statement);
+            (Table, Returning, IsStepwise) = (With.Parts.First(part => part.Write is not null).Write!.Table, With.Primary.Output, true);
+            return;
+        }
+
         Table = (catalog.Find(write.Table.Path) ?? throw catalog.Missing(write.Table.Path, write.Table.At)) as PgTable
             ?? throw PgError.NotServed(catalog.Find(write.Table.Path) is CatalogTable ? "writing to the catalog" : "writing to a view or a sequence");
         var (returned, others) = (new TableUse(Table, statement), PgNamespace.None);
         if (write is PgStatement.Change change) others = Lower(change, returned);
         else if (write is PgStatement.Insert insert) Lower(insert);
         else Inserted = Copied(((PgStatement.CopyIn)write).Columns);
+        IsStepwise = TriggerReach.MayFire(write, Table.Definition.Declaration, Schema);
         if (write.Returning is []) return;
-        var outputs = SelectLowering.Outputs(write.Returning, _scope.Inner(returned.NamesOf(write.Table).Beside(others)).In("RETURNING"));
+        var names = returned.NamesOf(write.Table);
+        if (write is PgStatement.Insert && Table.Find(Xmax) is null && write.Names.Exists(one => one.Name.Value == Xmax))
+            names.Columns.Add(new ScopeColumn(Xmax, at => new(returned.Stored(returned.Other(RowAtHand.OfExisted)), PgType.ObjectId)) { IsHidden = true });
+        var outputs = SelectLowering.Outputs(write.Returning, _scope.Inner(names.Beside(others)).In("RETURNING"));
         Returning = new Lowered(Lowered.Of(outputs, [returned.AtHand(Written)]).Query with { With = _with }, outputs);
     }
 
     public PgTable Table { get; }
+
+    public PgStatement.Write Statement { get; }
+
+    /// <summary>The parts of a statement that writes within WITH. Of the other members, only <see cref="Returning"/> describes it.</summary>
+    public WithLowering? With { get; }
+
+    /// <summary>It writes within WITH, or may fire a trigger.</summary>
+    public bool IsStepwise { get; }
+
+    /// <summary>The command tag without the number of rows.</summary>
+    public string Verb => Statement is PgStatement.CopyIn ? "COPY" : Inserted is not null ? "INSERT 0" : Mode == WriteMode.Update ? "UPDATE" : "DELETE";
 
     /// <summary>That of the table's database, as the statement has found it.</summary>
     public DatabaseSchema Schema => _statement.Context.Catalog.SchemaOf(Table.Database.Value);
@@ -75,6 +102,7 @@ internal sealed class WriteLowering
     /// <summary>Forgets the rows of an execution.</summary>
     public void Clear()
     {
+        With?.Clear();
         Defaults = null;
         Conflicts.Clear();
         Written.Clear();

@@ -29,6 +29,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     public ISqlHost Host => host;
 
+    public bool IsWithinView => _home is not null;
+
     public RolePermission Sight => host.Node.Sight;
 
     public bool MayHaveRoutines => Seen.Exists(static catalog => catalog.Schema.HasExtendedFeatures);

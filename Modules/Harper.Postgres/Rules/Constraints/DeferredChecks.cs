@@ -10,7 +10,8 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed record DeferredCheck(string Constraint, RowChange Change);
 
 /// <summary>The same for any number of changes that are stored as write intents.</summary>
-internal sealed record SpilledCheck(string Constraint, TableName Table, Func<IEnumerable<RowChange>> Changes);
+/// <param name="IsPostponed">It only waits for the end of the statement.</param>
+internal sealed record SpilledCheck(string Constraint, TableName Table, Func<IEnumerable<RowChange>> Changes, bool IsPostponed);
 
 /// <summary>What SET CONSTRAINTS has said in a transaction, and the checks that wait for its commit.</summary>
 internal sealed record DeferredChecks(ImmutableList<DeferredCheck> Waiting)
@@ -18,6 +19,11 @@ internal sealed record DeferredChecks(ImmutableList<DeferredCheck> Waiting)
     public static readonly DeferredChecks None = new(ImmutableList<DeferredCheck>.Empty);
 
     public ImmutableList<SpilledCheck> Spilled { get; init; } = [];
+
+    public ImmutableList<DeferredTrigger> Triggers { get; init; } = [];
+
+    /// <summary>The memory of <see cref="Triggers"/>.</summary>
+    public long TriggerBytes { get; init; }
 
     /// <summary>The values that parents have given up at a node that may lack their children, each with its foreign key or its unique one.</summary>
     public ImmutableHashSet<(TableName Child, string Constraint, RecordKey Values)> Left { get; init; } = [];

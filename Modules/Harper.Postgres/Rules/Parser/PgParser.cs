@@ -88,7 +88,14 @@ internal sealed class PgParser(PgTokens tokens, string text)
 
     private PgStatement ReadOrWrite()
     {
-        var with = _queries.With();
+        var with = _queries.With(() => Whole(() => ReadOrWrite(_queries.With())));
+        if (with.Find(common => common.Write is not null) is not { Write.Table: var table }) return ReadOrWrite(with);
+        var primary = Whole(() => ReadOrWrite([]));
+        return new WithWrites(table, primary) { With = with, Returning = (primary as Write)?.Returning ?? [new(new PgTerm.Star(table.At, []))] };
+    }
+
+    private PgStatement ReadOrWrite(List<PgCommon> with)
+    {
         Write? write = tokens.Take("insert", "into") ? Insertion() : tokens.Take("update") ? new Change(Target(), Assignments(), From("from"), Where())
             : tokens.Take("delete", "from") ? new Change(Target(), [], From("using"), Where()) : null;
         return write is null ? new Read(_queries.Parse(with)) : write with { With = with, Returning = tokens.Take("returning") ? _queries.Items() : [] };

@@ -43,6 +43,9 @@ internal sealed record PgCommon(int At, string Name, List<PgName> Columns, PgQue
     public List<string> Reads { get; init; } = [];
 
     public bool IsMaterialized { get; init; }
+
+    /// <summary>Takes the place of <see cref="Query"/>.</summary>
+    public PgStatement.Write? Write { get; init; }
 }
 
 /// <summary>What stands in FROM.</summary>

@@ -48,7 +48,8 @@ internal sealed class PgQueryParser
         return _tokens.Is("for") ? Paged(query with { Locking = [.. query.Locking, .. PgLockParser.Clauses(_tokens)] }) : query;
     }
 
-    public List<PgCommon> With()
+    /// <param name="topLevel">Parses a query or a write. Only the WITH of a whole statement may have writes.</param>
+    public List<PgCommon> With(Func<PgStatement>? topLevel = null)
     {
         if (!_tokens.Take("with")) return [];
         var mayRecur = _tokens.Take("recursive");
@@ -58,13 +59,15 @@ internal sealed class PgQueryParser
             _tokens.CommonNames.Add(name);
             var isMaterialized = _tokens.Take("materialized");
             if (!isMaterialized) _tokens.Take("not", "materialized");
-            if (_tokens[1].Value is "insert" or "update" or "delete") throw PgError.NotServed("a write within WITH", at: at);
+            if (topLevel is null && _tokens[1].Value is "insert" or "update" or "delete")
+                throw PgError.NotServed("a write within this WITH", "put it at the top level of a SELECT, INSERT, UPDATE or DELETE", at);
             var (tables, inner) = (_tokens.Tables.Count, _tokens.CommonNames.Count);
-            var query = Enclosed();
+            var body = topLevel is null ? new PgStatement.Read(Enclosed()) : _tokens.Expect("(").Before(")", _tokens.Nested(topLevel));
+            var query = body is PgStatement.Read read ? read.Query : new PgQuery.Values(at, []);
             var reads = _tokens.Tables.Skip(tables).Where(path => path.Length == 1).Select(path => path[0].Value);
             var common = new PgCommon(at, name, columns, query, mayRecur) { Reads = [.. reads.Except(_tokens.CommonNames.Skip(inner))] };
             return _tokens.IsAny("search", "cycle") ? throw PgError.NotServed("SEARCH or CYCLE", at: _tokens.At)
-                : common with { IsMaterialized = isMaterialized };
+                : common with { IsMaterialized = isMaterialized, Write = body as PgStatement.Write };
         });
     }
 

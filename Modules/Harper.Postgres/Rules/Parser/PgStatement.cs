@@ -59,6 +59,13 @@ internal abstract record PgStatement
     /// <summary>An UPDATE, or without assignments a DELETE.</summary>
     public sealed record Change(PgFrom.Table Table, List<(PgName Column, PgTerm Value)> Assignments, PgFrom? From, PgTerm? Where) : Write(Table);
 
+    /// <summary>A statement that has writes among its WITH queries. Its table is that of the first.</summary>
+    /// <param name="Primary">The query or the write after WITH.</param>
+    public sealed record WithWrites(PgFrom.Table Table, PgStatement Primary) : Write(Table)
+    {
+        public IEnumerable<Write> Writes => With.Select(common => common.Write).Append(Primary).OfType<Write>();
+    }
+
     public sealed record CopyOut(PgQuery Query, CopyFormat Format) : PgStatement;
 
     public sealed record CopyIn(PgFrom.Table Table, List<PgName> Columns, CopyFormat Format) : Write(Table);

@@ -14,20 +14,22 @@ internal sealed class LargeChecks(LargeScope scope)
     private readonly PgTransaction _transaction = scope.Transaction;
 
     /// <summary>Checks the constraints that are due at the end of a statement, and leaves the others to the transaction.</summary>
-    public async Task CheckAsync(List<ChangeList> changes, Func<Reference, bool> isEnforced)
+    /// <param name="isUnfinished">The changes include a part of a running statement, so nothing is due yet.</param>
+    public async Task CheckAsync(List<ChangeList> changes, Func<Reference, bool> isEnforced, bool isUnfinished = false)
     {
         var deferred = _transaction.Pending.Deferred;
         foreach (var list in changes)
         {
-            HashSet<string> postponed = [];
+            HashSet<(string Constraint, bool IsDeferred)> postponed = [];
             await RunAsync(list.Table.Name, list.ReadAll, IsDue, isEnforced).ConfigureAwait(false);
-            var checks = postponed.Select(constraint => new SpilledCheck(constraint, list.Table.Name, list.ReadAll));
+            var checks = postponed.Select(one => new SpilledCheck(one.Constraint, list.Table.Name, list.ReadAll, !one.IsDeferred));
             deferred = deferred with { Spilled = deferred.Spilled.AddRange(checks) };
 
             bool IsDue(string constraint, Deferral declared)
             {
-                if (!deferred.Defers(constraint, declared)) return true;
-                postponed.Add(constraint);
+                var isDeferred = deferred.Defers(constraint, declared);
+                if (!isDeferred && !isUnfinished) return true;
+                postponed.Add((constraint, isDeferred));
                 return false;
             }
         }

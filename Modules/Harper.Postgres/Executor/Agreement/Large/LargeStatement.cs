@@ -104,8 +104,7 @@ internal sealed class LargeStatement
 
         await FlushAsync().ConfigureAwait(false);
         await FinishAsync().ConfigureAwait(false);
-        var verb = plan.Mode == WriteMode.Insert ? "INSERT 0" : plan.Mode.ToString().ToUpperInvariant();
-        return new PgWritten($"{verb} {_count}", columns, []) { Spilled = _returned?.ReadAll() };
+        return new PgWritten($"{plan.Verb} {_count}", columns, []) { Spilled = _returned?.ReadAll() };
 
         async Task FlushAsync()
         {
@@ -180,6 +179,7 @@ internal sealed class LargeStatement
     {
         var lowering = await PgLowering.OfAsync(_statement, context, _prepared.Types, _values).ConfigureAwait(false);
         var plan = new WriteLowering(_statement, lowering);
+        if (plan.IsStepwise) throw PgTransaction.Overtaken();
         if (plan.Table.Database != _table.Database || plan.Table.Definition.Name != Name || !LargeTransaction.CanHaveIntents(plan.Table.Definition))
             throw PgTransaction.Overtaken();
         return (lowering, plan, PgWrite.Open(plan, ((SqlHost)context.Host).Session));

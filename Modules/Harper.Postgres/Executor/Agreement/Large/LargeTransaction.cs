@@ -30,6 +30,9 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
 
     public ScratchFile Scratch => _scratch ??= new ScratchFile(parts.Sql.ScratchFolder);
 
+    /// <summary>A <see cref="StepwiseWrite"/> is running, whose buffered rows may not satisfy their constraints yet.</summary>
+    public bool PostponesChecks { get; set; }
+
     public bool HasLeftovers => _created.Count > 0;
 
     public static bool CanHaveIntents(TableDefinition table) => table is { IsAgreed: true, Declaration: not null };
@@ -93,7 +96,7 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
         var rest = transaction.Pending.WithoutBuffered([.. tables.Select(table => table.Name)]);
         transaction.Define(exempt.IsEmpty ? rest with { Deferred = rest.Deferred with { Waiting = [] } } : rest);
         var changed = await writer.FinishAsync().ConfigureAwait(false);
-        await new LargeChecks(scope).CheckAsync(changed, IsEnforced).ConfigureAwait(false);
+        await new LargeChecks(scope).CheckAsync(changed, IsEnforced, PostponesChecks).ConfigureAwait(false);
 
         bool IsEnforced(Reference reference) => !exempt.Contains(reference.Child.Name.Value) && !exempt.Contains(reference.Parent.Name.Value);
     }

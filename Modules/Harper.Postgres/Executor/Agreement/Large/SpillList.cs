@@ -61,13 +61,8 @@ internal sealed class ReturnedRows(ScratchFile file, int width) : SpillList<obje
 }
 
 /// <summary>Changes of rows of one table.</summary>
-internal sealed class ChangeList(ScratchFile file, TableDefinition table) : SpillList<RowChange>(file)
+internal sealed class ChangeList(ScratchFile file, TableDefinition table) : RecordSpillList<RowChange>(file)
 {
-    /// <summary>Null stands for a missing record.</summary>
-    private readonly List<Shape?> _shapes = [null];
-
-    private readonly Dictionary<Shape, int> _numbers = [];
-
     public TableDefinition Table => table;
 
     protected override void Write(RowChange entry, ByteBuilder to)
@@ -87,13 +82,22 @@ internal sealed class ChangeList(ScratchFile file, TableDefinition table) : Spil
         at += parser.Position;
         return former is [] ? change : change with { MovedFrom = new RecordKey(former) };
     }
+}
 
-    private static byte[] ReadBytes(ref ByteParser parser) => parser.Bytes(parser.Number()).ToArray();
+/// <summary>A list whose entries contain records.</summary>
+internal abstract class RecordSpillList<T>(ScratchFile file) : SpillList<T>(file)
+{
+    /// <summary>Null stands for a missing record.</summary>
+    private readonly List<Shape?> _shapes = [null];
 
-    private EncodedRecord? ReadRecord(ref ByteParser parser) =>
+    private readonly Dictionary<Shape, int> _numbers = [];
+
+    protected static byte[] ReadBytes(ref ByteParser parser) => parser.Bytes(parser.Number()).ToArray();
+
+    protected EncodedRecord? ReadRecord(ref ByteParser parser) =>
         _shapes[(int)parser.Number()] is { } shape ? new EncodedRecord(shape, ReadBytes(ref parser)) : null;
 
-    private void WriteRecord(EncodedRecord? record, ByteBuilder to)
+    protected void WriteRecord(EncodedRecord? record, ByteBuilder to)
     {
         if (record is not { } present)
         {

@@ -1,0 +1,55 @@
+using Harper.Core.Schema;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>One kind of write to one table within a statement, with the triggers that it fires in the order of their names.</summary>
+internal sealed class TableOperation
+{
+    /// <param name="assigned">The columns that an UPDATE names.</param>
+    public TableOperation(WriteTarget target, TriggerEvents kind, IEnumerable<string> assigned, bool isReplica)
+    {
+        (Target, Kind) = (target, kind);
+        var table = target.Declaration;
+        var enabled = table.AllTriggers.Where(trigger => trigger.FiresOn(kind, isReplica)).ToList();
+        if (kind == TriggerEvents.Update && enabled.Exists(trigger => !trigger.Columns.IsEmpty))
+        {
+            var updated = UpdatedColumns(table, [.. assigned]);
+            enabled.RemoveAll(trigger => !trigger.Columns.IsEmpty && !updated.Overlaps(trigger.Columns));
+        }
+
+        BeforeStatement = enabled.FindAll(trigger => trigger is { IsBefore: true, IsForEachRow: false });
+        BeforeRow = enabled.FindAll(trigger => trigger is { IsBefore: true, IsForEachRow: true });
+        AfterRow = enabled.FindAll(trigger => trigger is { IsBefore: false, IsForEachRow: true });
+        AfterStatement = enabled.FindAll(trigger => trigger is { IsBefore: false, IsForEachRow: false });
+        HasTransitionTables = enabled.Exists(trigger => trigger.HasTransitionTables);
+    }
+
+    public WriteTarget Target { get; }
+
+    public TriggerEvents Kind { get; }
+
+    /// <summary>It is the action of a foreign key.</summary>
+    public bool IsAction { get; init; }
+
+    public List<TriggerDeclaration> BeforeStatement { get; }
+
+    public List<TriggerDeclaration> BeforeRow { get; }
+
+    public List<TriggerDeclaration> AfterRow { get; }
+
+    public List<TriggerDeclaration> AfterStatement { get; }
+
+    public bool HasTransitionTables { get; }
+
+    /// <summary>A generated column counts if its inputs may change, and a BEFORE trigger may change any.</summary>
+    private static HashSet<int> UpdatedColumns(TableDeclaration table, HashSet<string> assigned)
+    {
+        var mayChangeAny = table.AllTriggers.Any(one => one is { IsBefore: true, IsForEachRow: true } && one.Events.HasFlag(TriggerEvents.Update));
+        return
+        [
+            .. from column in table.Columns
+               where assigned.Contains(column.Name) || (column.Generated is { } generated && (mayChangeAny || assigned.Overlaps(generated.Columns)))
+               select column.Number,
+        ];
+    }
+}

@@ -1,0 +1,50 @@
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>A table as its triggers see it: with all columns, whatever the caller may read. It outlives the catalog of its statement.</summary>
+internal sealed class WriteTarget(PgTable table, DatabaseSchema schema)
+{
+    public DatabaseName Database { get; } = table.Database;
+
+    public TableDefinition Definition { get; } = table.Definition;
+
+    public TableDeclaration Declaration => Definition.Declaration!;
+
+    public DatabaseSchema Schema => schema;
+
+    public string Name { get; } = table.Name;
+
+    public required string SchemaName { get; init; }
+
+    public required long Oid { get; init; }
+
+    public PgType RowType => field ??= PgColumnTypes.DeclaredTypeOf(schema.FindType(Declaration.Name)!.AsType(), Database.Value);
+
+    public PgColumn[] Columns => field ??=
+    [
+        .. Declaration.Columns.Select(column =>
+            new PgColumn(Definition.Find(column.Name)!, isComputed: false, () => Sorts.None) { Schema = Database.Value, IsTrusted = true }),
+    ];
+
+    public static WriteTarget Of(PgTable table, PgCatalog catalog) => new(table, catalog.SchemaOf(table.Database.Value))
+    {
+        SchemaName = catalog.ListedName(table.Schema),
+        Oid = table.Oid,
+    };
+
+    public RecordKey KeyOf(EncodedRecord row) => RowSpace.KeyOf(Definition, StoredValues.In(row, Definition.PrimaryKey));
+
+    public object?[]? FieldsOf(EncodedRecord? row) => row is not { } record ? null : Array.ConvertAll(Columns, column =>
+        SqlCodec.Decode(StoredValues.In(record, column.Name).Span) is { } stored ? column.Read(stored) : null);
+
+    public RowChange ChangeOf(EncodedRecord? before, EncodedRecord? after)
+    {
+        var change = new RowChange(Definition, KeyOf(after ?? before!.Value), before, after);
+        return before is { } old && KeyOf(old) is var former && former != change.Key ? change with { MovedFrom = former } : change;
+    }
+}
