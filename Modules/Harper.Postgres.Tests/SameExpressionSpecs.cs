@@ -42,7 +42,7 @@ public sealed class SameExpressionSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("SET ROLE somebody", "connect as that user")]
     [InlineData("CREATE TABLE w (k int); CREATE VIEW wide AS SELECT *, to_jsonb(w) FROM w; ALTER TABLE w ADD m int", "whole rows")]
     [InlineData("SELECT normalize('a', NFKC)", "NORMALIZE")]
-    [InlineData("ALTER TYPE pair ALTER ATTRIBUTE a TYPE text", "composite type")]
+    [InlineData("CREATE TYPE span AS RANGE (subtype = int4)", "range")]
     [InlineData("CREATE DATABASE pg_jobs", "prefix pg_")]
     [InlineData("SELECT age FROM dog d GROUP BY age HAVING EXISTS (SELECT FROM breed b WHERE b.id = min(d.id))", "outer columns")]
     [InlineData("CREATE TABLE w (k int); CREATE VIEW wide AS SELECT *, to_jsonb(w) FROM w; ALTER TABLE w RENAME k TO m", "whole rows")]

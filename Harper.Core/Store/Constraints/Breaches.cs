@@ -19,11 +19,11 @@ internal sealed class Breaches(DatabaseName database)
     public OperationError StoredNull(TableDeclaration table, string column) => Of(
         NotNull, $"column \"{column}\" of relation \"{table.Name}\" contains null values", In(table, ViolationKind.Other) with { Column = column });
 
-    public OperationError Check(TableDeclaration table, CheckDeclaration check, in EncodedRecord row) => Of(
+    public OperationError Check(TableDeclaration table, CheckDeclaration check, in EncodedRecord row) => OfDomain(table, check) ?? Of(
         FailedCheck, $"new row for relation \"{table.Name}\" violates check constraint \"{check.Name}\"",
         In(table, ViolationKind.Row) with { Constraint = check.Name, Row = row });
 
-    public OperationError StoredCheck(TableDeclaration table, CheckDeclaration check) => Of(
+    public OperationError StoredCheck(TableDeclaration table, CheckDeclaration check) => OfDomain(table, check) ?? Of(
         FailedCheck, $"check constraint \"{check.Name}\" of relation \"{table.Name}\" is violated by some row",
         In(table, ViolationKind.Other) with { Constraint = check.Name });
 
@@ -61,6 +61,15 @@ internal sealed class Breaches(DatabaseName database)
         : new(400, $"{column.Type} out of range") { Sql = ("22003", null) };
 
     /// <summary>A collision with other rows is a conflict, and a fault of the row itself a bad request.</summary>
+    private OperationError? OfDomain(TableDeclaration table, CheckDeclaration check) => check switch
+    {
+        { Domain: null } => null,
+        { Name: "" } => Of(NotNull, $"domain {check.Domain} does not allow null values", In(table, ViolationKind.Other)),
+        _ => Of(
+            FailedCheck, $"value for domain {check.Domain} violates check constraint \"{check.Name}\"",
+            In(table, ViolationKind.Other) with { Constraint = check.Name }),
+    };
+
     private static OperationError Of(string state, string message, Violation violation) =>
         new(state is NotUnique or NoReference ? 409 : 400, message) { Sql = (state, null), Violation = violation };
 

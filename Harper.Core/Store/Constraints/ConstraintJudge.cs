@@ -69,7 +69,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
         // A stage gathers the rows that a table has already, for which NOT VALID is meant.
         var failed = table.Checks.Where(check => (check.IsValid || table.StagedAs is null) && (isWhole || check.Condition.Columns.All(Has)))
             .Where(check => rows.Expressions.Holds(table, check.Condition, row) == false);
-        if (failed.MinBy(check => check.Name, StringComparer.Ordinal) is { } first) throw Breaches.Check(table, first, row);
+        if (failed.MinBy(check => check.Domain is null ? check.Name : "", StringComparer.Ordinal) is { } first) throw Breaches.Check(table, first, row);
 
         bool Has(string column) => row.Shape.IndexOf(column) >= 0;
     }

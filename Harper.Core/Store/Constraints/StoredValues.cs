@@ -36,6 +36,7 @@ internal static class StoredValues
     /// <summary>The value as a column of the type stores it, which may round it; null: the column cannot hold it.</summary>
     public static byte[]? Fitted(ColumnType type, ReadOnlyMemory<byte> value)
     {
+        if (type.Family == TypeFamily.Composite) return value.ToArray();
         if (IsNull(value) || type.IsArray || !(type.Narrows || type.Family == TypeFamily.Integer)) return value.ToArray();
         var stored = new ByteBuilder(value.Length + 16);
         if (type.Family != TypeFamily.Integer) return type.TryStore(value.Span, stored) ? stored.Written.ToArray() : null;

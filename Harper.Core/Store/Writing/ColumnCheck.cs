@@ -46,6 +46,19 @@ internal static class ColumnCheck
 
     private static void WriteOne(string place, ColumnType type, ref Utf8JsonReader json, RecordBuffer values, List<string> problems)
     {
+        if (type.Family == TypeFamily.Composite)
+        {
+            if (json.TokenType == JsonTokenType.StartObject) WriteComposite(place, type, ref json, values, problems);
+            else Refuse(place, type.Wanted(), ref json, values, problems);
+            return;
+        }
+
+        if (!type.Narrows)
+        {
+            WritePlain(place, type, ref json, values, problems);
+            return;
+        }
+
         var sent = _sent ??= new RecordBuffer(256);
         sent.Remove(0, sent.Length);
         var look = json;
@@ -56,6 +69,38 @@ internal static class ColumnCheck
         if (type.TryStore(sent.Written, values)) json = look;
         else Refuse(place, type.Wanted(), ref json, values, problems);
         if (sent.Length > LongestKept) _sent = null;
+    }
+
+    /// <summary>A field that the object leaves out is null.</summary>
+    private static void WriteComposite(string place, ColumnType type, ref Utf8JsonReader json, RecordBuffer values, List<string> problems)
+    {
+        string[] names = [.. type.Fields.Select(field => field.Name)];
+        var fields = new RecordBuffer?[names.Length];
+        while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+        {
+            var name = json.GetString();
+            var index = Array.IndexOf(names, name);
+            json.Read();
+            if (index < 0) Refuse($"{place}.{name}", $"left out, since {type.CompositeName} has no such field", ref json, new(16), problems);
+            else if (json.TokenType == JsonTokenType.Null) fields[index] = null;
+            else Write($"{place}.{name}", type.Fields[index].Type, needsElements: false, ref json, fields[index] = new(16), problems);
+        }
+
+        var writer = new ValueWriter(values);
+        writer.BeginRecord(names);
+        foreach (var field in fields)
+        {
+            if (field is null) writer.Null();
+            else writer.Raw(field.Written);
+        }
+    }
+
+    /// <summary>Only a whole attribute can take an increment, so an object is no number here.</summary>
+    private static void WritePlain(string place, ColumnType type, ref Utf8JsonReader json, RecordBuffer values, List<string> problems)
+    {
+        if (json.TokenType == JsonTokenType.StartObject && NumberTypes.Wanted(type.PlainType) is { } number)
+            Refuse(place, number, ref json, values, problems);
+        else AttributeCheck.Write(new(0, place, type.PlainType), nested: null, ref json, values, problems.Count < MaxProblems ? problems : []);
     }
 
     private static void Refuse(string place, string wanted, ref Utf8JsonReader json, RecordBuffer values, List<string> problems)

@@ -82,7 +82,8 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
         if (Declared(attribute) is not { } definition)
             return (table.Sealed && table.Derived.Find(attribute) is null) || IsFullText(attribute) ? AttributeTreatment.Convert : AttributeTreatment.Keep;
         if (definition.IsWriteTime) return AttributeTreatment.Skip;
-        return definition.Type is null or "Any" && definition.Nullable && !definition.IsPrimaryKey ? AttributeTreatment.Keep : AttributeTreatment.Convert;
+        var takesAny = definition is { Type: null or "Any", Column: not { Narrows: true } };
+        return takesAny && definition.Nullable && !definition.IsPrimaryKey ? AttributeTreatment.Keep : AttributeTreatment.Convert;
     }
 
     public UsualValue UsualOf(string attribute) => Declared(attribute) switch

@@ -83,6 +83,6 @@ internal static class PgConstraintModes
     [
         .. table.Indexes.Where(index => index.Role >= IndexRole.UniqueConstraint).Select(index => (index.Name, index.Deferral)),
         .. table.ForeignKeys.Select(key => (key.Name, key.Deferral)),
-        .. table.Checks.Select(check => (check.Name, Deferral.NotDeferrable)),
+        .. table.OwnChecks.Select(check => (check.Name, Deferral.NotDeferrable)),
     ];
 }

@@ -68,6 +68,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
                 IsUser = name => session.Parts.FindUser(name) is not null,
             };
             edit(draft);
+            TypePropagation.Apply(draft);
             ExportConflicts.Warn(draft);
             WarnOfWiderGrants(database, draft);
             RenameInPlace(database, draft);

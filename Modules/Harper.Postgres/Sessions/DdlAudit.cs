@@ -96,6 +96,8 @@ internal sealed class DdlAudit(PgSession session)
             CreateTableAs create => [create.Name],
             CreateIndex create => [create.Table],
             CreateSequence create => [create.Name],
+            CreateComposite create => [create.Name],
+            CreateDomain create => [create.Name],
             CreateEnum create => [create.Name],
             CreateView create => [create.Name],
             CreateDatabase create => [[new PgName(create.Name)]],

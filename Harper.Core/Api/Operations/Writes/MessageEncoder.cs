@@ -31,7 +31,7 @@ internal sealed class MessageEncoder
         _reader = new JsonRecordReader(new ShapeCache(), new JsonRecordOptions { Policy = _policy }) { UsualOf = _policy.UsualOf };
         _takesAnyBytes = !table.Sealed && !_policy.HasRequired && IsFree("contentType") && IsFree("data");
 
-        bool IsFree(string name) => table.Find(name) is null or { Type: null or "Any" } && table.Derived.Find(name) is null;
+        bool IsFree(string name) => table.Find(name) is null or { Type: null or "Any", Column: not { Narrows: true } } && table.Derived.Find(name) is null;
     }
 
     public static MessageEncoder Of(TableDefinition table) => Encoders.GetValue(table, static definition => new MessageEncoder(definition));

@@ -23,6 +23,8 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public IEnumerable<EnumDeclaration> Enums => All<EnumDeclaration>();
 
+    public IEnumerable<TypeDeclaration> Types => All<CompositeDeclaration>().Concat<TypeDeclaration>(All<DomainDeclaration>());
+
     public IEnumerable<ViewDeclaration> Views => All<ViewDeclaration>();
 
     /// <summary>The stages that hold write intents. Every read and write asks, so they are kept apart.</summary>
@@ -53,6 +55,9 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
         Find<TableDeclaration>(SchemaIndex.By.Sequence, sequence).Union(Find<TableDeclaration>(SchemaIndex.By.NextvalDefault, ""));
 
     public IEnumerable<TableDeclaration> TablesWithEnum(string type) => Find<TableDeclaration>(SchemaIndex.By.EnumType, type);
+
+    /// <summary>What has a column or parameter of a type, or may cast to it.</summary>
+    public IEnumerable<Declaration> MentioningType(string type) => Find<Declaration>(SchemaIndex.By.TypeUser, type);
 
     public IEnumerable<TableDeclaration> ChildrenOf(string table) => Find<TableDeclaration>(SchemaIndex.By.Parent, table);
 

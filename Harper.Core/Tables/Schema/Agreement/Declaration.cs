@@ -11,6 +11,8 @@ namespace Harper.Core.Schema;
 [JsonDerivedType(typeof(TableDeclaration), "table")]
 [JsonDerivedType(typeof(SequenceDeclaration), "sequence")]
 [JsonDerivedType(typeof(EnumDeclaration), "enum")]
+[JsonDerivedType(typeof(CompositeDeclaration), "composite")]
+[JsonDerivedType(typeof(DomainDeclaration), "domain")]
 [JsonDerivedType(typeof(ViewDeclaration), "view")]
 [JsonDerivedType(typeof(DatabaseDeclaration), "database")]
 [JsonDerivedType(typeof(RoutineDeclaration), "routine")]
@@ -122,6 +124,8 @@ internal sealed record ViewDeclaration(string Name, string Query) : Declaration(
     public ImmutableArray<Source> Reads { get; init; } = [];
 
     internal override string RowKey => $"view/{Name}";
+
+    internal override string? ExtendedFeature => UserTypes.FeatureOf(Columns);
 
     internal override IEnumerable<string> RequiredRoutines => RoutineReferences.IdsIn(Query);
 

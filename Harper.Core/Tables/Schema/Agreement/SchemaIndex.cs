@@ -9,7 +9,7 @@ internal sealed class SchemaIndex(ImmutableDictionary<SchemaIndex.Term, Immutabl
 
     private static readonly ImmutableSortedSet<string> None = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    public enum By { Parent, PartName, Sequence, NextvalDefault, EnumType, Owner, SequenceId, Kind, OnlineChanges, Extended, RoutineName, RoutineUser }
+    public enum By { Parent, PartName, Sequence, NextvalDefault, EnumType, TypeUser, Owner, SequenceId, Kind, OnlineChanges, Extended, RoutineName, RoutineUser }
 
     public static string LastPartOf(string name) => name[(name.LastIndexOf('.') + 1)..];
 
@@ -30,6 +30,8 @@ internal sealed class SchemaIndex(ImmutableDictionary<SchemaIndex.Term, Immutabl
         if (declaration?.ExtendedFeature is not null) terms.Add(new(By.Extended, ""));
         if (declaration is not (null or TableDeclaration { StagedAs: not null }))
             terms.AddRange(declaration.RequiredRoutines.Select(id => new Term(By.RoutineUser, id)));
+        if (declaration is not (null or TableDeclaration { StagedAs: not null }))
+            terms.AddRange(UserTypes.MentionedBy(declaration).Select(name => new Term(By.TypeUser, name)));
         return terms;
     }
 

@@ -43,6 +43,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     internal override string RowKey => RowKeyOf(StagedAs ?? Name);
 
+    internal override string? ExtendedFeature => UserTypes.FeatureOf(Columns);
+
     internal override IEnumerable<string> RequiredRoutines => Expressions.Select(expression => expression.Text)
         .Concat(Columns.Select(column => column.Default)).SelectMany(RoutineReferences.IdsIn)
         .Concat(Indexes.SelectMany(index => index.Routines ?? []).Select(routine => routine.Id));
@@ -50,6 +52,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
 
     internal ImmutableArray<TriggerDeclaration> AllTriggers => Triggers ?? [];
+
+    internal IEnumerable<CheckDeclaration> OwnChecks => Checks.Where(check => check.Domain is null);
 
     internal bool HasGenerated => Columns.Any(column => column.Generated is not null);
 

@@ -42,6 +42,11 @@ internal sealed record ColumnDeclaration(string Name, ColumnType Type)
     /// <summary>In PostgreSQL's dialect; null: it has none, or a <see cref="Sequence"/>.</summary>
     public string? Default { get; init; }
 
+    /// <summary>Set if <see cref="Default"/> is a copy of its domain's.</summary>
+    public bool? InheritsDefault { get; init; }
+
+    internal string? OwnDefault => InheritsDefault is null ? Default : null;
+
     /// <summary>The encoded value, in base64, of the rows that were stored before the column was added; null: they have none.</summary>
     public string? MissingValue { get; init; }
 
@@ -114,6 +119,9 @@ internal sealed record IndexDeclaration(string Name, IndexRole Role, ImmutableAr
 
 internal sealed record CheckDeclaration(string Name, DeclaredExpression Condition)
 {
+    /// <summary>Set if a table has it on behalf of this domain (ADR 59). That for NOT NULL has an empty name.</summary>
+    public string? Domain { get; init; }
+
     /// <summary>False: NOT VALID, so the rows from before it were not judged.</summary>
     public bool IsValid { get; init; } = true;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.RegularExpressions;
 
 namespace Harper.Core.Schema;
 
@@ -6,6 +7,8 @@ namespace Harper.Core.Schema;
 internal abstract record TypeDeclaration(string Name) : Declaration(Name)
 {
     internal override string RowKey => $"type/{Name}";
+
+    internal override string ExtendedFeature => UserTypes.Feature;
 }
 
 internal sealed record CompositeDeclaration(string Name, ImmutableArray<ColumnDeclaration> Attributes) : TypeDeclaration(Name)
@@ -25,11 +28,18 @@ internal sealed record DomainDeclaration(string Name, ColumnType BaseType) : Typ
     public string? Default { get; init; }
 
     public ImmutableArray<CheckDeclaration> Checks { get; init; } = [];
+
+    internal override IEnumerable<string> RequiredRoutines => UserTypes.TextsOf(this).SelectMany(RoutineReferences.IdsIn);
 }
 
 /// <summary>Finds the types that a schema defines: enums, domains, composite types, and the row types of tables and views.</summary>
-internal static class UserTypes
+internal static partial class UserTypes
 {
+    public const string Feature = "a composite type or domain";
+
+    public static string? FeatureOf(ImmutableArray<ColumnDeclaration> columns) =>
+        columns.Any(column => column.Type.IsCompositeOrDomain) ? Feature : null;
+
     public static DomainDeclaration? Domain(this DatabaseSchema schema, string name) =>
         schema.Declared.GetValueOrDefault($"type/{name}") as DomainDeclaration;
 
@@ -55,4 +65,29 @@ internal static class UserTypes
         DomainDeclaration domain => [new(DomainDeclaration.Value, domain.BaseType)],
         _ => [],
     };
+
+    /// <summary>The stored expressions and queries that its author wrote.</summary>
+    public static IEnumerable<string> TextsOf(Declaration declared) => (declared switch
+    {
+        TableDeclaration table => table.Columns.Select(column => column.OwnDefault)
+            .Concat((table with { Checks = [.. table.OwnChecks] }).Expressions.Select(expression => expression.Text)),
+        ViewDeclaration view => [view.Query],
+        DomainDeclaration domain => domain.Checks.Select(string? (check) => check.Condition.Text).Append(domain.Default),
+        _ => [],
+    }).OfType<string>();
+
+    /// <summary>The user-defined types of its columns, or of its parameters and result.</summary>
+    public static IEnumerable<string> UsedBy(Declaration declared) => declared is RoutineDeclaration routine
+        ? routine.Parameters.Select(one => one.Type).Append(routine.Result).Where(type => type.IsUserDefined).Select(type => type.Name)
+        : ColumnsOf(declared).Select(column => column.Type.UserTypeName).OfType<string>();
+
+    /// <summary>Adds the names that may be the targets of casts. The core has no parser for these texts, so some are no types.</summary>
+    public static IEnumerable<string> MentionedBy(Declaration declared) => UsedBy(declared).Concat(
+        from text in TextsOf(declared)
+        from match in CastTarget().Matches(text)
+        let name = match.Groups["name"].Value
+        select name[0] == '"' ? name[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal) : name.ToLowerInvariant());
+
+    [GeneratedRegex("""(::|\b[aA][sS]\b)\s*(?<name>("[^"]*")+|[\w$]+)(\s*\.\s*(?<name>("[^"]*")+|[\w$]+))*""")]
+    private static partial Regex CastTarget();
 }

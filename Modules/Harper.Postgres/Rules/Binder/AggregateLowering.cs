@@ -55,7 +55,8 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
     private Typed Engine(string name, PgType type, params Typed[] values)
     {
         // PostgreSQL finds distinct values by sorting them, and programs count on that order.
-        var order = name is not ("ARRAY" or "GROUP_CONCAT") ? [] : _order.Count == 0 && call.IsDistinct ? [new(values[0].Value, new Direction(false, true))]
+        var order = name is not ("ARRAY" or "GROUP_CONCAT") ? [] : _order.Count == 0 && call.IsDistinct
+            ? [new((values[0].Type.IsComposite ? RowValues.SortKey(_statement, values[0]) : values[0]).Value, new Direction(false, true))]
             : _order;
         var clauses = order.Count == 0 && _filter is null && _over is null ? null : new CallClauses(order, IsWithinGroup: false, _filter, _over);
         return new Typed(new Call(_at, name, [.. values.Select(value => _statement.Again(value).Value)], call.IsDistinct) { Detail = clauses }, type)
@@ -83,12 +84,19 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
             "GROUP_CONCAT", Bytea, value,
             Typed.Of(_at, _statement.Constant(_statement.Convert(separator, Bytea, CastPlace.Explicit), "a separator") ?? "", Bytea)),
         ("array_agg", [var value]) => Collected(value, value.Type.Array, items => items),
-        ("json_agg" or "jsonb_agg", [var value]) => AsJson(value, (items, context) =>
-            $"[{string.Join(value.Type.Category is 'P' or 'C' or 'A' ? ", \n " : ", ", items.Select(item => PgJson.Of(item, value.Type, context)))}]"),
+        ("json_agg" or "jsonb_agg", [var value]) => AsJson(value, (items, context) => JsonArray(items, value.Type, context)),
         ("json_object_agg" or "jsonb_object_agg", [_, _]) =>
             AsJson(Apply("json_build_object", values), (items, _) => $"{{ {string.Join(", ", items.Select(item => ((string)item!)[1..^1]))} }}"),
         _ => null,
     };
+
+    /// <summary>PostgreSQL begins a new line before each further row or array.</summary>
+    private static string JsonArray(object?[] items, PgType type, PgContext context)
+    {
+        var lineBreak = type.Category is 'P' or 'C' or 'A' ? "\n " : "";
+        var texts = items.Select((item, index) => (index > 0 && item is not null ? lineBreak : "") + PgJson.Of(item, type, context));
+        return $"[{string.Join(", ", texts)}]";
+    }
 
     private Typed Apply(string name, params Typed[] values) => _statement.Apply(_at, name, values);
 

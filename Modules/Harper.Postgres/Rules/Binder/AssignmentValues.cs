@@ -10,15 +10,18 @@ internal sealed class AssignmentValues(PgScope scope)
     /// <summary>The values must come in the order in which they are written.</summary>
     public Typed Lower(PgTerm value)
     {
-        if (value is PgTerm.SubscriptAssignment assignment) return scope.Statement.Nested(() => Assigned(assignment));
+        if (value is PgTerm.SubscriptAssignment assignment) return scope.Statement.Nested(() => Assigned(Lower(assignment.Container), assignment));
         if (value is not PgTerm.SubqueryColumn column) return scope.Lower(value);
         if (column.Index == 0) _row = RowOf(column);
         return _row!.Field(column.Index);
     }
 
-    private Typed Assigned(PgTerm.SubscriptAssignment assignment)
+    private Typed Assigned(Typed container, PgTerm.SubscriptAssignment assignment)
     {
-        var (statement, container) = (scope.Statement, Lower(assignment.Container));
+        var statement = scope.Statement;
+        if (assignment.Fields is [var name, .. var rest])
+            return RowValues.WithField(statement, container, name, field => Assigned(field, assignment with { Fields = rest }));
+        if (assignment.Subscripts is []) return scope.Lower(assignment.Value);
         var subscripts = assignment.Subscripts.ConvertAll(scope.Lower);
         if (container.Type != PgType.Jsonb)
         {

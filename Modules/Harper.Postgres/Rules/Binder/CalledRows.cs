@@ -14,6 +14,7 @@ internal sealed class CalledRows
     {
         var (call, statement, columns) = (written.Call, scope.Statement, new List<PgOutput>());
         _alias = alias;
+        PgType? rowType = null;
         foreach (var one in call is { Name: "unnest", Arguments: [_, _, ..] } ? call.Arguments.Select(list => call with { Arguments = [list] }) : [call])
         {
             Typed list;
@@ -30,14 +31,16 @@ internal sealed class CalledRows
             var name = one.Name.Contains("_array_elements") ? "value" : (ReferenceEquals(one, call) ? written.Alias : null) ?? one.Name;
             if (routine is not null) name = routine.OutputName ?? written.Alias ?? one.Path![^1].Value;
             columns.AddRange(item.Type.Fields is [] && !one.IsProcedure ? [new PgOutput(name, item)] : FieldsOf(item));
+            if (item.Type.IsComposite) rowType = item.Type;
             Lists.Add(list.Value);
         }
 
         if (written.IsNumbered) columns.Add(new PgOutput("ordinality", new Typed(new Column(call.At, [alias], MadeRows.Ordinal), PgType.Int8)));
-        (Names, _series) = (PgNamespace.Of(written, TermLowering.NameOf(call).Name, PgNamespace.ColumnsOf(columns)), written.IsNumbered ? null : _series);
+        var named = PgNamespace.ColumnsOf(columns).Select(column => column with { RowType = rowType });
+        (Names, _series) = (PgNamespace.Of(written, TermLowering.NameOf(call).Name, named), written.IsNumbered ? null : _series);
 
         // The name of a function with one column stands for that value, and not for a row.
-        if (written.Definitions is [] && Names is { Columns: [var only], Tables: [{ Name: { } whole }] } && only.Name != whole)
+        if (written.Definitions is [] && rowType is null && Names is { Columns: [var only], Tables: [{ Name: { } whole }] } && only.Name != whole)
             Names = Names with { Columns = [only, only with { Name = whole, IsHidden = true }] };
     }
 

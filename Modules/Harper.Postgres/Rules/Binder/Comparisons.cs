@@ -148,7 +148,7 @@ internal sealed class Comparisons(PgScope scope)
         if (!Has(sign)) return _statement.Constant(list, $"{sign} with an array") is null ? Of(at, null, PgType.Bool) : Of(at, false, PgType.Bool);
         var type = PgCasts.Common([value.Offered, element]) ?? throw PgLowering.Undefined(at, sign, value.Type, element);
         (value, list) = (_statement.Convert(value, type, CastPlace.Explicit), _statement.Convert(list, type.Array));
-        if (sign is not ("=" or "<>") || type != PgType.Jsonb) value = Ordered(value);
+        if (sign is not ("=" or "<>") || type == PgType.Json) value = Ordered(value);
         return Test(at, "(any)", value.EqualityKey(), list.EqualityKey(), Of(at, sign, PgType.Text));
     }
 }

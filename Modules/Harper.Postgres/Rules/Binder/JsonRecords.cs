@@ -5,6 +5,12 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Binds <c>jsonb_to_recordset</c> and its relatives, whose columns come from a column definition list.</summary>
 internal static class JsonRecords
 {
+    public static IEnumerable<PgFunction> Functions => ((string[])["json", "jsonb"]).SelectMany(IEnumerable<PgFunction> (json) =>
+    [
+        PgFunction.Lax($"{json}_populate_record", $"T {json} > T", a => a[1] is null ? a[0] : Populated(a.Json(1), a)),
+        PgFunction.Lax($"{json}_populate_recordset", $"T {json} > T", PopulatedSet) with { GivesRows = true },
+    ]);
+
     /// <summary>Returns the list of rows.</summary>
     public static Typed Lower(PgFrom.Function written, PgScope scope)
     {
@@ -38,9 +44,39 @@ internal static class JsonRecords
         return new RecordColumn(name, type, written.Sizes is [] ? value => value : PgCasts.Sizing(type, written.Sizes, CastPlace.Assignment));
     }
 
-    private static object? ValueOf(JsonElement value, PgType type, PgContext context)
+    private static IEnumerable<object?[]> PopulatedSet(PgArguments a)
     {
+        if (a[1] is null) return [];
+        return a.Json(1) is { ValueKind: JsonValueKind.Array } list ? list.EnumerateArray().Select(item => Populated(item, a))
+            : throw PgError.BadArgument("populating a set of records needs a JSON array");
+    }
+
+    private static object?[] Populated(JsonElement item, PgArguments a)
+    {
+        if (a.Types[0].Form != PgForm.Record) throw PgError.Mismatch("the first argument must be a row type");
+        if (a.Types[0] == PgType.Record) throw PgError.NotServed("populating a record of unknown type", "use jsonb_to_record");
+        return Populated(item, a.Types[0], a[0], a.Context);
+    }
+
+    /// <param name="defaults">The row that has the values of the fields which the object leaves out.</param>
+    private static object?[] Populated(JsonElement item, PgType type, object? defaults, PgContext context)
+    {
+        if (item.ValueKind != JsonValueKind.Object) throw PgError.BadArgument("populating a record needs a JSON object");
+        var row = defaults is object?[] given ? [.. given] : new object?[type.Fields.Length];
+        foreach (var (index, field) in type.Fields.Index())
+        {
+            var value = item.TryGetProperty(field.Name, out var member) ? ValueOf(member, field.Type, context, row[index]) : row[index];
+            row[index] = RowCasts.Input(value, type, index, context);
+        }
+
+        return row;
+    }
+
+    private static object? ValueOf(JsonElement value, PgType type, PgContext context, object? defaults = null)
+    {
+        if (type.HasDomain) return DomainValues.Checked(ValueOf(value, type.Base, context, defaults), type, context);
         if (value.ValueKind == JsonValueKind.Null) return null;
+        if (type.Form == PgForm.Record && value.ValueKind != JsonValueKind.String) return Populated(value, type, defaults, context);
         if (value.ValueKind != JsonValueKind.Array || type.Element is not { } element)
             return PgText.Parse(type.Form == PgForm.Json ? value.GetRawText() : PgJson.TextOf(value)!, type, context);
         if (value.EnumerateArray().FirstOrDefault().ValueKind == JsonValueKind.Array) throw PgError.NotServed("an array of several dimensions");
@@ -50,6 +86,7 @@ internal static class JsonRecords
     private sealed record RecordColumn(string Name, PgType Type, Func<object, object?> Sized)
     {
         public object? Read(JsonElement item, PgContext context) =>
-            item.TryGetProperty(Name, out var member) && ValueOf(member, Type, context) is { } value ? Sized(value) : null;
+            item.TryGetProperty(Name, out var member) && ValueOf(member, Type, context) is { } value ? Sized(value)
+                : DomainValues.Checked(null, Type, context);
     }
 }

@@ -114,7 +114,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     /// <summary>The values that EXECUTE gives to the parameters of a prepared statement.</summary>
     public object?[] Arguments(List<PgTerm> terms, PgType[] wanted) => terms.Count != wanted.Length ? throw PgError.Syntax("wrong number of parameters")
         : [.. terms.Zip(wanted, (term, type) =>
-            Constant(Convert(new PgScope(this).In("EXECUTE").Lower(term), PgCasts.Common([type])!, CastPlace.Assignment), "a parameter"))];
+            Constant(Convert(new PgScope(this).In("EXECUTE").Lower(term), type == PgType.Unknown ? PgType.Text : type, CastPlace.Assignment), "a parameter"))];
 
     public string NewName() => $"t{++_names}";
 

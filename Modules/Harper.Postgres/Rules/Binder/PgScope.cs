@@ -22,6 +22,9 @@ internal sealed record ScopeColumn(string Name, Func<int, Typed> Use)
     /// <summary>The table or view whose row type a whole row has.</summary>
     public PgRelation? Source { get; init; }
 
+    /// <summary>The same for a function that returns a composite type.</summary>
+    public PgType? RowType { get; init; }
+
     /// <summary>Given while the dependencies of a view are collected.</summary>
     public RelationUse? Relation { get; init; }
 }

@@ -52,6 +52,7 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Operator { Sign: "[]" or "[:]" } subscript => Subscript(subscript),
         PgTerm.Operator { Sign: "row" } row => Operator(term.At, row.Sign, [.. row.Sides.SelectMany(FieldsOf)]),
         PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
+        PgTerm.Function { Name: DomainConstraints.Function } call when scope.Clause == RowExpressions.Clause => DomainConstraints.Lower(call, scope),
         PgTerm.Function { Name: "pg_snapshot_xmax", Arguments: [PgTerm.Function { Name: "pg_current_snapshot", Arguments: [] }] } =>
             _statement.Apply(term.At, PgUtilityFunctions.NextTransactionId),
         PgTerm.Function call when RoutineLowering.Find(call, scope) is { } routine => routine.AsValue(),

@@ -6,14 +6,17 @@ using Harper.Core.Schema;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A table with its indexes, constraints and defaults; or a view, a sequence, an enum or a catalog table.</summary>
-internal readonly record struct CatalogOwner(string Database, string StoredName, bool IsEnum = false)
+internal readonly record struct CatalogOwner(string Database, string StoredName, bool IsType = false)
 {
     public static CatalogOwner Of(PgObject part) => part switch
     {
         PgIndex index => Of(index.Table),
         PgConstraint constraint => Of(constraint.Table),
         PgDefault value => Of(value.Table),
-        PgEnum type => new(type.Home.Database, type.Declared.Name, IsEnum: true),
+        PgEnum type => new(type.Home.Database, type.Declared.Name, IsType: true),
+        PgUserType type => new(type.Home.Database, type.Declared.Name, IsType: true),
+        PgUserType.Relation relation => Of(relation.Owner),
+        PgUserType.Check check => Of(check.Owner),
         _ => new(part.Home.Database, ((PgRelation)part).StoredName),
     };
 }
@@ -126,7 +129,7 @@ internal sealed class CatalogIndex
             foreach (var (now, before) in Catalogs.Zip(earlier.Catalogs).Where(pair => !ReferenceEquals(pair.First, pair.Second)))
             {
                 var changes = now.Schema.ChangesSince(before.Schema).ConvertAll(change => (change.After ?? change.Before)!);
-                if (changes.Exists(one => one is DatabaseDeclaration or EnumDeclaration)) return null;
+                if (changes.Exists(one => one is DatabaseDeclaration or EnumDeclaration or TypeDeclaration)) return null;
                 var tables = TablesOnlyIn(now, before).Union(TablesOnlyIn(before, now)).ToList();
 
                 // Whether a role sees a foreign key depends on its parent, and whether it sees a view on the views below that.

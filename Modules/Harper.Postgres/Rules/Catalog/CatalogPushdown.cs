@@ -99,6 +99,10 @@ internal sealed class CatalogPushdown(PgScope outer)
         if (condition is not PgTerm.Operator { Sign: "=" or "in", Sides: [var left, var right] }) return;
         foreach (var (side, other) in new[] { (left, right), (right, left) })
         {
+            // The type of a column is never the row type of a table that nothing else uses, and pg_type can leave those out.
+            if (side is PgTerm.Named { Path: [var alias, { Value: "oid" }] } && other is PgTerm.Named { Path: [.., { Value: "atttypid" }] }
+                && sources.Find(one => one.Name == alias.Value) is { Table.Name: "pg_type" } types && (only ?? types) == types)
+                types.Owners = [];
             if (KeyColumn(side, sources) is not var (source, isOid) || (only is not null && only != source)) continue;
             if (isOid && KeyColumn(other, sources) is (var linked, true)) _links.Add((linked, source));
             else source.Owners ??= OwnersOf(other, isOid, sources);

@@ -13,7 +13,8 @@ internal sealed class Dependencies(PgCatalog catalog)
 
     public IEnumerable<object?[]> Rows => catalog.Objects.SelectMany(Of);
 
-    public static int ClassOf(PgObject one) => one switch { PgEnum => Types, PgDefault => Defaults, PgConstraint => Constraints, _ => Relations };
+    public static int ClassOf(PgObject one) =>
+        one switch { PgEnum or PgUserType => Types, PgDefault => Defaults, PgConstraint or PgUserType.Check => Constraints, _ => Relations };
 
     private static object?[] Row(PgObject one, string kind, PgObject other, int column = 0) =>
         [ClassOf(one), one.Oid, 0, ClassOf(other), other.Oid, column, kind];
@@ -26,8 +27,11 @@ internal sealed class Dependencies(PgCatalog catalog)
     private IEnumerable<object?[]> Of(PgObject one) => one switch
     {
         PgEnum type => [InSchema(type), [Types, type.Type.Array.Oid, 0, Types, type.Oid, 0, Internal]],
-        PgTable table => [InSchema(table), .. OnEnums(table)],
-        PgView view => [InSchema(view), .. OnEnums(view), .. OfRule(view)],
+        PgUserType type => [InSchema(type), .. OfArray(type.Type), .. OnTypes(type, type.Declared)],
+        PgUserType.Relation relation => [Row(relation, Internal, relation.Owner), .. OnColumnTypes(relation)],
+        PgUserType.Check check => [Row(check, Automatic, check.Owner)],
+        PgTable table => [InSchema(table), .. OnColumnTypes(table), .. OfRowType(table)],
+        PgView view => [InSchema(view), .. OnColumnTypes(view), .. OfRowType(view), .. OfRule(view)],
         PgSequence sequence => [InSchema(sequence), .. OnOwner(sequence)],
         PgDefault value => [Row(value, Automatic, value.Table, value.Number), .. OnSequence(value)],
         PgIndex { IsConstraint: false } index => OnColumns(index, Automatic, index.Table, index.Declared.Reads),
@@ -41,11 +45,23 @@ internal sealed class Dependencies(PgCatalog catalog)
         _ => [],
     };
 
-    private static IEnumerable<object?[]> OnEnums(PgRelation relation) =>
+    private static IEnumerable<object?[]> OnColumnTypes(PgRelation relation) =>
         from declared in relation.DeclaredColumns
-        where declared.Column.Type.Family == TypeFamily.Enum
-        let type = PgColumnTypes.TypeOf(declared.Column.Type, relation.Home.Database)
+        where declared.Column.Type.UserTypeName is not null
+        let type = PgColumnTypes.DeclaredTypeOf(declared.Column.Type, relation.Home.Database)
         select new object?[] { Relations, relation.Oid, declared.Number, Types, type.Oid, 0, Normal };
+
+    private static object?[][] OfArray(PgType type) => type.ArrayOrNone is { } array ? [[Types, array.Oid, 0, Types, type.Oid, 0, Internal]] : [];
+
+    private IEnumerable<object?[]> OnTypes(PgObject one, Declaration declared) =>
+        from name in UserTypes.MentionedBy(declared).Distinct()
+        where declared is DomainDeclaration && name != declared.Name && catalog.SchemaOf(one.Home.Database).FindType(name) is not null
+        select new object?[] { Types, one.Oid, 0, Types, TypeLookup.OidOf(one.Home.Database, name), 0, Normal };
+
+    /// <summary>Only a row type that something uses affects the order of a dump.</summary>
+    private object?[][] OfRowType(PgRelation relation) =>
+        catalog.SchemaOf(relation.Home.Database).MentioningType(relation.StoredName).Any() && relation.RowType() is { } type
+            ? [[Types, type.Oid, 0, Relations, relation.Oid, 0, Internal], .. OfArray(type)] : [];
 
     /// <summary>The query of a view is its rule, which has the view's oid.</summary>
     private IEnumerable<object?[]> OfRule(PgView view) =>

@@ -19,9 +19,11 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     /// <summary>How tightly a printed expression holds together, from least to most.</summary>
     private enum Binding { Quantified, Or, And, Test, Operator, Sum, Product, Cast, Atom, Call }
 
+    /// <summary>The type of VALUE, if the expressions are those of a domain.</summary>
+    public PgType? DomainBase { get; init; }
+
     /// <param name="column">The type of the column whose default it is.</param>
-    public string Print(string expression, PgType? column = null) =>
-        (Print(StoredText.Parse(expression)) is var value && column is not null && value.Untyped is not null ? As(value, column) : Typed(value)).Text;
+    public string Print(string expression, PgType? column = null) => Assigned(StoredText.Parse(expression), column).Text;
 
     /// <summary>As it stands in CREATE INDEX.</summary>
     public string Part(IndexPart part) => part.Expression is null ? PgNames.Quoted(part.Column!)
@@ -42,6 +44,8 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     {
         PgTerm.Constant constant when constant.Type == PgType.Unknown => new("", PgType.Unknown) { Untyped = constant },
         PgTerm.Constant constant => Constant(PgText.Of(constant.Value!, constant.Type, context), constant.Type),
+        PgTerm.Named when DomainBase is not null => new("VALUE", DomainBase),
+        PgTerm.Member member => Field(Print(member.Value), member),
         PgTerm.Named named when named.Path[^1].Among(table.Columns, column => column.Name) is [var column] => new(PgNames.Quoted(column.Name), column.Type),
         PgTerm.Cast cast => Cast(cast),
         PgTerm.Function call => Function(call.Name, Array.ConvertAll(call.Arguments, Print)),
@@ -51,6 +55,20 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
         PgTerm.Operator applied => Operator(applied.Sign, Array.ConvertAll(applied.Sides, Print)),
         _ => throw PgError.NotServed($"printing this expression of the table {table.Name}"),
     };
+
+    private static Printed Field(Printed row, PgTerm.Member member) => new(
+        $"({row.Text}).{(member.IsStar ? "*" : PgNames.Quoted(member.Name.Value))}",
+        Array.Find(row.Type.Fields, field => field.Name == member.Name.Value).Type?.Base ?? PgType.Unknown);
+
+    private Printed Row(PgTerm.Operator row, PgType type) =>
+        new($"ROW({Listed(row.Sides.Zip(type.Fields, (side, field) => Assigned(side, field.Type.Base)))})", type);
+
+    /// <summary>A constant takes the type of the column or field that it is assigned to.</summary>
+    private Printed Assigned(PgTerm term, PgType? target)
+    {
+        if (term is PgTerm.Operator { Sign: "row" } row && row.Sides.Length == target?.Fields.Length) return Row(row, target);
+        return Print(term) is var value && target is not null && value.Untyped is not null ? As(value, target) : Typed(value);
+    }
 
     private Printed Operator(string sign, Printed[] sides) => (sign, sides) switch
     {
@@ -153,8 +171,10 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     private Printed Cast(PgTerm.Cast cast)
     {
         var type = (cast.Type.Element ?? cast.Type).Path is not { } path ? cast.Type
-            : context.Catalog.FindEnum(PathOf(path)) is { } found ? cast.Type.Element is null ? found : found.Array : PgType.Text;
+            : context.Catalog.FindType(PathOf(path)) is { } found ? cast.Type.Element is null ? found : found.Array : PgType.Text;
         var name = cast.Sizes is [] ? NameOf(type) : type == PgType.Bit ? $"bit({cast.Sizes[0]})" : PgColumnTypes.Of(type, cast.Sizes).ToString();
+        if (type.HasDomain) return Converted(Cast(cast with { Type = type.Base }), type.Base, name);
+        if (type.IsComposite && cast.Value is PgTerm.Operator { Sign: "row" }) return new($"{Assigned(cast.Value, type).Text}::{name}", type, Binding.Cast);
         if (cast.Value is PgTerm.Operator { Sign: "array", Sides: [] }) return new($"ARRAY[]::{name}", type, Binding.Cast);
         var value = cast is { Value: PgTerm.Operator { Sign: "array" } list } && type.Element is { } element
             && Array.TrueForAll(list.Sides, item => item is PgTerm.Constant) ? ArrayOf(Array.ConvertAll(list.Sides, Print), element) : Print(cast.Value);

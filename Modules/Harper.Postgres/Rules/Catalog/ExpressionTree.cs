@@ -21,6 +21,8 @@ internal static class ExpressionTree
         return context.Catalog.ObjectOf(oid) switch
         {
             PgDefault value => PrinterOf(value.Table).Print(value.Expression, value.Table.Columns[value.Number - 1].Type),
+            PgUserType domain => domain.PrintDefault(context, isPretty),
+            PgUserType.Check check => check.Condition(context, isPretty),
             PgConstraint.Check check => PrinterOf(check.Table).Print(check.Condition),
             PgIndex index when kind == Parts =>
                 string.Join(", ", index.Parts.Where(part => part.Column is null).Select(part => PrinterOf(index.Table).Print(part.Expression!.Text))),

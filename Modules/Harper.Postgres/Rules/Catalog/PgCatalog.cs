@@ -80,6 +80,11 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     public List<PgEnum> ListedEnums => Listed(Enums.DistinctBy(one => one.Oid));
 
+    public List<PgUserType> ListedTypes => Listed(Types);
+
+    /// <summary>It is a <see cref="Listing"/> of some owners.</summary>
+    public bool IsPartial { get; private set; }
+
     public CatalogIndex Index => field ??= LoadIndex();
 
     /// <summary>The catalog tables of this statement that <see cref="CatalogPushdown"/> has restricted, by their aliases.</summary>
@@ -101,6 +106,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private List<PgEnum> Enums =>
         field ??= [.. Seen.SelectMany(catalog => catalog.Schema.Enums.Select(declared => EnumOf(catalog.Database.Value, declared)))];
 
+    private IEnumerable<PgUserType> Types =>
+        Seen.SelectMany(catalog => catalog.Schema.Types.Select(type => new PgUserType(HomeOf(catalog.Database.Value, type.Name), type)));
+
     private ConcurrentDictionary<CatalogOwner, List<PgObject>> Owned => field ??= new(concurrencyLevel: 1, capacity: 1);
 
     private List<string> NumberedDatabases =>
@@ -121,6 +129,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         var objects = Listed(owners.SelectMany(ObjectsOf));
         var copy = (PgCatalog)MemberwiseClone();
         copy.Objects = objects;
+        copy.IsPartial = true;
         return copy;
     }
 
@@ -180,15 +189,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         where index.StoredName == stored
         select index).FirstOrDefault();
 
-    public PgType? FindEnum(PgName[] path) => SchemasOf(path)
-        .Select(home => SchemaOf(home.Database).Enum(home.Stored(path[^1]).Value) is { } found ? new PgEnum(home, found).Type : null)
-        .FirstOrDefault(type => type is not null);
-
     public PgType? TypeOf(long oid) =>
         PgType.Find(oid) ?? Seen.Select(catalog => this.FindType(catalog.Database.Value, oid)).FirstOrDefault(type => type is not null);
-
-    /// <summary>The enum that has this oid, or whose array has it.</summary>
-    public PgEnum? EnumOf(long oid) => Enums.Find(one => one.Type is var type && (type.Oid == oid || type.Array.Oid == oid));
 
     /// <summary>A role is not told whether a table exists that it cannot see.</summary>
     public OperationError Missing(PgName[] path, int? at = null) =>
@@ -197,9 +199,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         : PgError.Of("42501", $"permission denied for table {string.Join('.', path)}, or it does not exist", at);
 
     public bool IsVisible(PgRelation relation) =>
-        relation is PgIndex index ? IsVisible(index.Table) : Find([new PgName(relation.Name)])?.Home == relation.Home;
-
-    public bool IsVisible(PgEnum type) => FindEnum([new PgName(type.Name)])?.Oid == type.Type.Oid;
+        relation is PgUserType.Relation composite ? IsVisible(composite.Owner.Type)
+        : relation is PgIndex index ? IsVisible(index.Table) : Find([new PgName(relation.Name)])?.Home == relation.Home;
 
     public bool IsVisible(PgType type)
     {
@@ -260,7 +261,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         var path = PathOf(text);
         return type.Name switch
         {
-            "regclass" => FindRelation(path)?.Oid,
+            "regclass" => FindRelation(path)?.Oid
+                ?? (this.FindType(path) is { IsComposite: true, HasDomain: false } row ? OidOf($"{row.Database}/{row.Name}") : null),
             "regtype" => TypeNamed(text)?.Oid,
             "regproc" => PgProcedure.All.FirstOrDefault(known => known.Name == path[^1].Value)?.Oid,
             "regprocedure" => PgProcedure.All.FirstOrDefault(known => Unspaced(known.Signature) == Unspaced(path[^1].Value))?.Oid,
@@ -343,7 +345,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private Dictionary<long, PgObject> Numbered()
     {
-        var all = CatalogTable.All.Concat<PgObject>(Enums).DistinctBy(one => one.Oid).ToDictionary(one => one.Oid);
+        var all = CatalogTable.All.Concat<PgObject>(Enums).Concat(Types.SelectMany(type => type.WithParts()))
+            .DistinctBy(one => one.Oid).ToDictionary(one => one.Oid);
         foreach (var one in NumberedDatabases.SelectMany(ObjectsOf))
             while (!all.TryAdd(one.Oid, one)) one.Oid++;
         return all;
@@ -357,7 +360,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     }
 
     private List<PgObject> ObjectsOf(CatalogOwner owner) => Owned.GetOrAdd(owner, _ =>
-        owner.IsEnum ? [EnumOf(owner.Database, SchemaOf(owner.Database).Enum(owner.StoredName)!)]
+        owner.IsType && SchemaOf(owner.Database).FindType(owner.StoredName) is TypeDeclaration type
+            ? new PgUserType(HomeOf(owner.Database, type.Name), type).WithParts()
+        : owner.IsType ? [EnumOf(owner.Database, SchemaOf(owner.Database).Enum(owner.StoredName)!)]
         : FindExactly(owner.Database, owner.StoredName) is { } table ? WithParts(owner.Database, [table], [])
         : (CatalogTable.Find(owner.Database, owner.StoredName) ?? OtherOf(owner.Database, owner.StoredName)) is { } other ? [other] : []);
 

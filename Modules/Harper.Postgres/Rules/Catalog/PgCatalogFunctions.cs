@@ -43,7 +43,7 @@ internal static class PgCatalogFunctions
             .Select(type => Strict($"to_{type}", $"text > {type}", a => a.Context.Catalog.FindOid(a.Text(0), type))),
         Strict("pg_get_userbyid", "oid > name", a => a.Whole(0) == PgCatalog.UserOid ? a.Context.Settings.User : $"unknown (OID={a.Whole(0)})"),
         Strict("pg_table_is_visible", "oid > bool", a => RelationOf(a, 0) is { } relation ? a.Context.Catalog.IsVisible(relation) : null),
-        Strict("pg_type_is_visible", "oid > bool", a => a.Context.Catalog.EnumOf(a.Whole(0)) is not { } type || a.Context.Catalog.IsVisible(type)),
+        Strict("pg_type_is_visible", "oid > bool", a => a.Context.Catalog.TypeOf(a.Whole(0)) is not { } type || a.Context.Catalog.IsVisible(type)),
         Strict("pg_function_is_visible pg_collation_is_visible pg_opclass_is_visible pg_opfamily_is_visible", "oid > bool", _ => true),
         Strict("pg_indexam_has_property", "oid text > bool", a => a.Text(1) == "can_order" ? a.Whole(0) == RelationTables.MethodOf("btree")
             : throw PgError.NotServed($"the property {a.Text(1)} of an index method")),
@@ -77,7 +77,8 @@ internal static class PgCatalogFunctions
             : a.Whole(1) == 0 ? index.Definition(a.Context, isPretty: a[2] is true)
             : index.Parts.ElementAtOrDefault((int)a.Whole(1) - 1) is { } part ? new ExpressionPrinter(index.Table, a.Context, a[2] is true).Part(part) : ""),
         Strict("pg_get_constraintdef", "oid bool? > text", a =>
-            (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgConstraint)?.Definition(a.Context, isPretty: a[1] is true)),
+            (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgConstraint)?.Definition(a.Context, isPretty: a[1] is true)
+            ?? (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgUserType.Check)?.Definition(a.Context, isPretty: a[1] is true)),
         Strict("pg_get_expr", "text oid bool? > text", a => ExpressionTree.Print(a.Text(0), a.Context, isPretty: a[2] is true)),
         Strict("pg_get_viewdef", "regclass any? > text", a => RelationOf(a, 0) is PgView view ? ViewPrinter.Print(view, a.Context) : null),
         Strict("pg_get_ruledef", "oid bool? > text", a => RelationOf(a, 0) is PgView view && ViewPrinter.Print(view, a.Context) is { } query

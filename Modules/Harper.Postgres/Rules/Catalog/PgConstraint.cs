@@ -29,7 +29,7 @@ internal abstract class PgConstraint(PgTable table, string name) : PgObject(tabl
     public static IEnumerable<PgConstraint> AllOf(PgTable table, Func<string, PgTable?> find) =>
     [
         .. table.Indexes.Where(index => index.IsConstraint).Select(index => new Key(index)),
-        .. from check in table.Definition.Declaration?.Checks ?? []
+        .. from check in table.Definition.Declaration?.OwnChecks ?? []
            where Has(table, check.Condition.Columns)
            select new Check(table, check),
         .. from key in table.Definition.Declaration?.ForeignKeys ?? []

@@ -27,11 +27,16 @@ internal sealed record PgProcedure(int Oid, string Name, string Arguments, int R
         Family("enum_", 3506, 3507, 3532, 3533), Family("inet_", 910, 911, 2496, 2497),
     ]);
 
-    public static IEnumerable<PgProcedure> All => ByType.Values.SelectMany(family => family);
+    /// <summary>A domain has its own input functions, and the output functions of its base type.</summary>
+    public static readonly PgProcedure[] OfDomain =
+        [new(2597, "domain_in", "cstring,oid,integer", 2276), new(2598, "domain_recv", "internal,oid,integer", 2276)];
+
+    public static IEnumerable<PgProcedure> All => ByType.Values.SelectMany(family => family).Concat(OfDomain);
 
     public string Signature => $"{Name}({Arguments})";
 
-    public static PgProcedure[] Of(PgType type) => ByType[type.Category == 'E' ? "enum" : type.Name[0] == '_' ? "array" : type.Name];
+    public static PgProcedure[] Of(PgType type) =>
+        ByType[type.IsComposite ? "record" : type.Category == 'E' ? "enum" : type.Name[0] == '_' ? "array" : type.Name];
 
     public static PgProcedure? Find(long oid) => All.FirstOrDefault(one => one.Oid == oid);
 

@@ -51,6 +51,9 @@ internal sealed record PgAttribute(string Name, PgType Type, bool IsRequired = f
     /// <summary>Null: SQL has not declared it.</summary>
     public ColumnDeclaration? Declared { get; init; }
 
+    public PgType DeclaredTypeIn(PgRelation relation) =>
+        Sized is { HasDomain: true } ? PgColumnTypes.DeclaredTypeOf(Sized, relation.Home.Database) : Type;
+
     /// <summary>No statement can write it.</summary>
     public bool IsGenerated { get; init; }
 }
@@ -121,5 +124,5 @@ internal sealed class PgDefault(PgTable table, int number, ColumnDeclaration col
 
     /// <summary>Null: it has none. An identity is not a default.</summary>
     public static string? ExpressionOf(ColumnDeclaration? column) => column is { Sequence: { } sequence, Identity: IdentityKind.None }
-        ? $"nextval({StoredText.Literal(PgNames.Quoted(sequence))})" : column?.Generated?.Text ?? column?.Default;
+        ? $"nextval({StoredText.Literal(PgNames.Quoted(sequence))})" : column?.Generated?.Text ?? column?.OwnDefault;
 }

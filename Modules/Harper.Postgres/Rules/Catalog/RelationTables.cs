@@ -35,8 +35,9 @@ internal static class RelationTables
             + "*attidentity:char *attgenerated:char attisdropped:bool attislocal:bool=t attinhcount:int4 *attcollation attacl:_text attoptions:_text "
             + "attfdwoptions:_text attmissingval:_text",
             all => all.Catalog.Relations.SelectMany(one => one.Shape.Select((column, place) => Row(
-                one.Oid, column.Name, column.Type.Oid, column.Type.Length, place + 1, column.Type.Element is null ? 0 : 1,
-                PgColumnTypes.ModifierOf(column.Sized), IsByValue(column.Type), StorageOf(column.Type), column.IsRequired,
+                one.Oid, column.Name, column.DeclaredTypeIn(one).Oid, column.Type.Length, place + 1, column.Type.Element is null ? 0 : 1,
+                column.Sized is { HasDomain: true } ? -1 : PgColumnTypes.ModifierOf(column.Sized),
+                IsByValue(column.Type), StorageOf(column.Type), column.IsRequired,
                 PgDefault.ExpressionOf(column.Declared) is not null,
                 column.Declared?.Identity switch { IdentityKind.Always => "a", IdentityKind.ByDefault => "d", _ => "" },
                 column.Declared?.Generated is null ? "" : "s", CollationOf(column.Type, column.Declared?.Collation)))))
@@ -72,9 +73,10 @@ internal static class RelationTables
 
     private static CatalogTable[] OfParts =>
     [
-        new("pg_constraint", "*oid *conname:name *connamespace *contype:char *condeferrable:bool *condeferred:bool *convalidated:bool *conrelid contypid "
+        new("pg_constraint", "*oid *conname:name *connamespace *contype:char *condeferrable:bool *condeferred:bool *convalidated:bool *conrelid *contypid "
             + "*conindid conparentid *confrelid *confupdtype:char *confdeltype:char *confmatchtype:char conislocal:bool=t coninhcount:int4 *connoinherit:bool "
-            + "*conkey:_int2 *confkey:_int2 conpfeqop:_oid conexclop:_oid confdelsetcols:_int2 *conbin:text", all => all.Catalog.Constraints.Select(RowOf))
+            + "*conkey:_int2 *confkey:_int2 conpfeqop:_oid conexclop:_oid confdelsetcols:_int2 *conbin:text",
+            all => all.Catalog.Constraints.Select(RowOf).Concat(UserTypeTables.Constraints(all)))
         { Oid = Dependencies.Constraints },
         new("pg_attrdef", "*oid *adrelid *adnum:int2 *adbin:text",
             all => all.Catalog.Objects.OfType<PgDefault>().Select(one => Row(one.Oid, one.Table.Oid, one.Number, ExpressionTree.Of(one))))
@@ -159,7 +161,7 @@ internal static class RelationTables
         return
         [
             one.Oid, one.Name, OidOf(one.Schema), one.Kind, one.Deferral != Deferral.NotDeferrable, one.Deferral == Deferral.InitiallyDeferred, one.IsValid,
-            one.Table.Oid, one.Index?.Oid ?? 0, key?.Parent.Oid ?? 0, LetterOf(key?.Declared.OnUpdate), LetterOf(key?.Declared.OnDelete),
+            one.Table.Oid, 0, one.Index?.Oid ?? 0, key?.Parent.Oid ?? 0, LetterOf(key?.Declared.OnUpdate), LetterOf(key?.Declared.OnDelete),
             key is null ? " " : key.Declared.MatchesFully ? "f" : "s", one is not PgConstraint.Check, one.Columns.Select(one.Table.NumberOf),
             key?.Declared.ParentColumns.Select(key.Parent.NumberOf), one is PgConstraint.Check ? ExpressionTree.Of(one) : null,
         ];

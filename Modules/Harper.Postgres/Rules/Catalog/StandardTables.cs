@@ -23,8 +23,8 @@ internal static class StandardTables
         new("columns", $"{Table} *column_name:name *ordinal_position:int4 *column_default:varchar *is_nullable:varchar *data_type:varchar "
             + "*character_maximum_length:int4 *character_octet_length:int4 *numeric_precision:int4 *numeric_precision_radix:int4 *numeric_scale:int4 "
             + "*datetime_precision:int4 interval_type:varchar interval_precision:int4? character_set_catalog:name character_set_schema:name "
-            + "character_set_name:name *collation_catalog:name *collation_schema:name *collation_name:name domain_catalog:name domain_schema:name "
-            + "domain_name:name *udt_catalog:name *udt_schema:name *udt_name:name *is_identity:varchar *identity_generation:varchar *identity_start:varchar "
+            + "character_set_name:name *collation_catalog:name *collation_schema:name *collation_name:name *domain_catalog:name *domain_schema:name "
+            + "*domain_name:name *udt_catalog:name *udt_schema:name *udt_name:name *is_identity:varchar *identity_generation:varchar *identity_start:varchar "
             + "*identity_increment:varchar *identity_maximum:varchar *identity_minimum:varchar *identity_cycle:varchar *is_generated:varchar "
             + "*generation_expression:varchar *is_updatable:varchar",
             all => TablesAndViews(all).SelectMany(one => one.Shape.Select((column, place) => RowOf(all, one, column, place + 1))))
@@ -39,7 +39,7 @@ internal static class StandardTables
             let options = OptionsOf(one.Declared)
             select Row([.. NameOf(all, one), one.Type.ToString(), 8 * one.Type.Length, options[0], options[3], options[2], options[1], options[4]])),
         new("character_sets", "character_set_catalog:name character_set_schema:name character_set_name:name=UTF8", _ => [[]]),
-        new("domains", "domain_catalog:name domain_schema:name domain_name:name data_type:varchar"),
+        .. UserTypeTables.Standard,
         new("routines", "specific_name:name routine_catalog:name routine_schema:name routine_name:name routine_type:varchar data_type:varchar"),
         new("triggers", "trigger_catalog:name trigger_schema:name trigger_name:name event_manipulation:varchar event_object_catalog:name "
             + "event_object_schema:name event_object_table:name action_statement:varchar action_orientation:varchar action_timing:varchar"),
@@ -72,7 +72,9 @@ internal static class StandardTables
                 PgConstraint.ForeignKey.Describe(key.Declared.OnUpdate).Words, PgConstraint.ForeignKey.Describe(key.Declared.OnDelete).Words,
             ]))),
         new("check_constraints", $"{Constraint} *check_clause:varchar", all => all.Catalog.Constraints.OfType<PgConstraint.Check>()
-            .Select(check => Row([.. NameOf(all, check), check.Definition(all, isPretty: false)["CHECK ".Length..]]))),
+            .Select(check => Row([.. NameOf(all, check), check.Definition(all, isPretty: false)["CHECK ".Length..]]))
+            .Concat(UserTypeTables.Checks(all).Select(check =>
+                Row(all.Settings.Database, check.Schema, check.Declared.Name, $"({check.Condition(all, isPretty: false)})")))),
     ];
 
     private static string Word(bool truth) => truth ? "YES" : "NO";
@@ -98,18 +100,18 @@ internal static class StandardTables
     private static object?[] RowOf(PgContext all, PgRelation relation, PgAttribute column, int number)
     {
         var (type, identity) = (column.Type, column.Declared?.Identity ?? IdentityKind.None);
-        var enumeration = (type.Element ?? type).Category == 'E' ? all.Catalog.EnumOf(type.Oid) : null;
+        var domain = column.Sized?.Domain is { } stored ? all.Catalog.SchemaOf(relation.Home.Database).Domain(stored) : null;
+        var declared = column.DeclaredTypeIn(relation);
         object?[] collation = column.Declared?.Collation is { } name ? [all.Settings.Database, PgCatalog.Own, name] : [null, null, null];
         var isComputed = column.Declared?.Generated is not null;
         var expression = PgDefault.ExpressionOf(column.Declared) is { } text
             ? new ExpressionPrinter((PgTable)relation, all, isPretty: false).Print(text, type) : null;
         return
         [
-            .. NameOf(all, relation), column.Name, number, isComputed ? null : expression, Word(!column.IsRequired),
-            type.Element is not null ? "ARRAY" : type.Category == 'E' ? "USER-DEFINED" : type.ToString(), .. SizesOf(column),
-            .. collation, all.Settings.Database,
-            enumeration is null ? PgCatalog.Own : all.Catalog.ListedName(enumeration.Schema),
-            enumeration is null ? type.Name : (type.Element is null ? "" : "_") + enumeration.Name, Word(identity != IdentityKind.None),
+            .. NameOf(all, relation), column.Name, number, isComputed ? null : expression, Word(!column.IsRequired && domain is not { IsRequired: true }),
+            type.Element is not null ? "ARRAY" : type.Database is not null ? "USER-DEFINED" : type.ToString(), .. SizesOf(column),
+            .. collation, .. domain is null ? new object?[3] : UserTypeTables.NameOf(all, declared),
+            .. UserTypeTables.NameOf(all, domain is null ? declared : type), Word(identity != IdentityKind.None),
             identity switch { IdentityKind.Always => "ALWAYS", IdentityKind.ByDefault => "BY DEFAULT", _ => null },
             .. OptionsOf(identity == IdentityKind.None ? null : all.Catalog.SchemaOf(relation.Home.Database).Sequence(column.Declared!.Sequence!)),
             isComputed || column.IsGenerated ? "ALWAYS" : "NEVER", isComputed ? expression : null, Word(relation is PgTable),
@@ -117,7 +119,7 @@ internal static class StandardTables
     }
 
     /// <summary>The most letters and bytes, the precision with its radix and scale, and the digits after the seconds.</summary>
-    private static object?[] SizesOf(PgAttribute column) => (column.Type, column.Sized?.Size) switch
+    public static object?[] SizesOf(PgAttribute column) => (column.Type, column.Sized?.Size) switch
     {
         ({ Form: PgForm.Text }, var size) => [size, size * MostBytesOfLetter ?? MostBytesOfText, null, null, null, null],
         ({ Form: PgForm.Whole } type, _) => [null, null, 8 * type.Length, 2, 0, null],

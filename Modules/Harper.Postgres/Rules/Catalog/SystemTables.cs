@@ -14,12 +14,13 @@ internal static class SystemTables
     private static CatalogTable[] OfTypes =>
     [
         new("pg_type", "*oid *typname:name *typnamespace typowner:oid=10 *typlen:int2 *typbyval:bool *typtype:char *typcategory:char "
-            + "*typispreferred:bool typisdefined:bool=t typdelim:char=, typrelid typsubscript:regproc *typelem *typarray *typinput:regproc *typoutput:regproc "
-            + "*typreceive:regproc *typsend:regproc typmodin:regproc typmodout:regproc typanalyze:regproc typalign:char=i *typstorage:char typnotnull:bool "
-            + "typbasetype typtypmod:int4=-1 typndims:int4 *typcollation typdefaultbin:text typdefault:text typacl:_text",
+            + "*typispreferred:bool typisdefined:bool=t typdelim:char=, *typrelid typsubscript:regproc *typelem *typarray *typinput:regproc *typoutput:regproc "
+            + "*typreceive:regproc *typsend:regproc typmodin:regproc typmodout:regproc typanalyze:regproc typalign:char=i *typstorage:char *typnotnull:bool "
+            + "*typbasetype *typtypmod:int4 typndims:int4 *typcollation *typdefaultbin:text *typdefault:text typacl:_text",
             all => PgType.All.Select(type => RowOf(type, Own, type.Name))
                 .Concat(all.Catalog.ListedEnums
-                    .SelectMany(one => new[] { RowOf(one.Type, one.Schema, one.Name), RowOf(one.Type.Array, one.Schema, "_" + one.Name) })))
+                    .SelectMany(one => new[] { RowOf(one.Type, one.Schema, one.Name), RowOf(one.Type.Array, one.Schema, "_" + one.Name) }))
+                .Concat(UserTypeTables.Types(all)))
         { Oid = Dependencies.Types },
         new("pg_enum", "*oid *enumtypid *enumsortorder:float4 *enumlabel:name", all =>
             from one in all.Catalog.ListedEnums
@@ -115,10 +116,10 @@ internal static class SystemTables
     public static int CollationOf(PgType type, string? name = null) =>
         (type.Element ?? type).Category == 'S' ? Array.Find(Collation.All, one => one.Name == (name ?? Collation.Default)).Oid : 0;
 
-    private static object?[] RowOf(PgType type, string schema, string name) =>
+    public static object?[] RowOf(PgType type, string schema, string name, long relation = 0) =>
     [
-        type.Oid, name, OidOf(schema), type.Length, IsByValue(type), type.Category switch { 'P' or 'X' => "p", 'E' => "e", _ => "b" }, $"{type.Category}",
-        type.IsPreferred, type.Element?.Oid ?? 0, type.ArrayOrNone?.Oid ?? 0, .. PgProcedure.Of(type).Select(one => (object)one.Oid), StorageOf(type),
-        CollationOf(type),
+        type.Oid, name, OidOf(schema), type.Length, IsByValue(type), type.Category switch { 'P' or 'X' => "p", 'E' => "e", 'C' => "c", _ => "b" },
+        $"{type.Category}", type.IsPreferred, relation, type.Element?.Oid ?? 0, type.ArrayOrNone?.Oid ?? 0,
+        .. PgProcedure.Of(type).Select(one => (object)one.Oid), StorageOf(type), false, 0, -1, CollationOf(type), null, null,
     ];
 }

@@ -19,10 +19,10 @@ internal static class ViewPrinter
             let relation = catalog.Find([new(use.Database), new(use.Name)])!
             select (use.Written.At, text.EndOfPath(use.Written.At), catalog.NameOf(relation, isShort: true));
         var types =
-            from declared in catalog.SchemaOf(view.Home.Database).Enums
-            from cast in text.CastsAt(declared.Name)
-            where !text.Before(cast.At).Is(".")
-            select (cast.At, cast.End, catalog.NameOf(catalog.EnumOf(view.Home.Database, declared).Type, modifier: null));
+            from cast in text.Casts
+            let type = cast.Path is [var name] ? catalog.FindType(view.Home.Database, name.Value) : null
+            where type is not null
+            select (cast.At, cast.Last.End, catalog.NameOf(type, modifier: null));
         var (query, names) = (text.Replaced(relations.Concat(types)), view.Declared.Columns.Select(column => column.Name).ToList());
         return rows.Columns.Select(column => column.Name).SequenceEqual(names) ? $" {query};"
             : $" SELECT * FROM ({query}) AS {PgNames.Quoted(view.Name)} {PgNames.Listed(names)};";

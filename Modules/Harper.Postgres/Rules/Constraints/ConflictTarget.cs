@@ -25,7 +25,7 @@ internal sealed class ConflictTarget(TableDeclaration table, PgScope scope)
 
     private List<IndexDeclaration> Named(List<IndexDeclaration> unique, string name) =>
         unique.FindAll(index => index.Name == name && index.Role != IndexRole.UniqueIndex) is [_] found ? found
-        : table.Checks.Any(check => check.Name == name) || table.ForeignKeys.Any(key => key.Name == name)
+        : table.OwnChecks.Any(check => check.Name == name) || table.ForeignKeys.Any(key => key.Name == name)
             ? throw PgError.Of("42809", "constraint in ON CONFLICT clause has no associated index")
         : throw PgError.Of("42704", $"constraint \"{name}\" for table \"{table.Name}\" does not exist");
 

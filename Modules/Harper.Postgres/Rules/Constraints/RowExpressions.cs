@@ -12,6 +12,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="beginValue">Comes before each value, whose time the host bounds.</param>
 internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTimeOffset began, Action beginValue) : IExpressions, ISequenceCalls
 {
+    public const string Clause = "the definition of a table";
+
     private const int MaxCompiled = 512;
 
     private static readonly ConditionalWeakTable<string, PgTerm> Parsed = [];
@@ -109,7 +111,7 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
         var run = new SqlRun(host, new SqlText(""), 0) { IsTyped = true, Session = Context };
         var (lowering, read) = (new PgLowering(Context, run, [], []) { Placeholders = placeholders }, new List<PgColumn>());
         List<ScopeColumn> columns = [.. table.Columns.Select(column => new ScopeColumn(column.Name, at => Use(column, at)))];
-        var scope = new PgScope(lowering) { Names = new PgNamespace([(table.Name, settings.Database, columns)], columns) }.In("the definition of a table");
+        var scope = new PgScope(lowering) { Names = new PgNamespace([(table.Name, settings.Database, columns)], columns) }.In(Clause);
         var value = scope.Lower(Parse(expression));
         var result = ColumnOf("", type ?? StoredTypeOf(value.Type));
         value = lowering.Convert(value, result.Type, CastPlace.Assignment);

@@ -29,6 +29,7 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         var column = new ColumnDeclaration(written.Name, TableTerms.TypeOf(draft, written.Type)) { IsRequired = draws || written.IsRequired == true };
         column = Collated(column, written.Collation, written.Type.At);
         column = Add(Terms.WithDefault(column, written.Default) with { Generated = written.Generated is { } source ? new(source.Text, []) : null });
+        if (!draws) column = DomainConstraints.WithDefault(column, draft.Schema);
         if (draws)
         {
             var sequence = _sequences.CreateFor(name, column, written.Identity?.Options ?? new());
@@ -37,7 +38,7 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         }
         else if (column is not { Default: null, Sequence: null })
         {
-            var value = written.Default!.Term;
+            var value = written.Default?.Term ?? StoredText.Parse(column.Default!);
             var isConstant = draft.Before.Table(name) is not null && !column.MayDraw && !new PgScope(draft.Lowering).Lower(value).IsVolatile;
             draft.Fills[(name, column.Number)] = new ColumnFill.Computed(value, isConstant);
         }
@@ -77,6 +78,7 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
     public void Apply(SetType step)
     {
         var (before, stored) = (Column(step.Column), draft.Before.Table(name)!);
+        before = before with { Default = before.OwnDefault, InheritsDefault = null };
         var column = Collated(before with { Type = TableTerms.TypeOf(draft, step.Type) }, step.Collation, step.Type.At);
         var value = step.Using?.Term ?? new PgTerm.Named(step.Type.At, [new PgName(before.Name)]);
         if (stored.Find(before.Name)?.Type != before.Type) throw PgError.Of(PgError.NotServedState, $"cannot alter type of column \"{before.Name}\" twice");

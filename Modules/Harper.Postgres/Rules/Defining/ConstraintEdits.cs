@@ -92,7 +92,7 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
                 : PgError.Mismatch($"foreign key constraint \"{key.Name}\" cannot be implemented");
         }
 
-        static ColumnType Unsized(ColumnType type) => type with
+        static ColumnType Unsized(ColumnType type) => type.Base with
         {
             Size = null,
             Scale = 0,

@@ -41,6 +41,8 @@ internal static class Definitions
             case CreateTableAs create: new TableEdits(draft, name).Create(create); break;
             case CreateSequence create: new SequenceEdits(draft).Create(name, create.Options); break;
             case CreateEnum create: new EnumEdits(draft).Create(name, create.Labels); break;
+            case CreateComposite create: new UserTypeEdits(draft).Create(name, create.Attributes); break;
+            case CreateDomain create: new UserTypeEdits(draft).Create(name, create.Definition); break;
             case CreateView create: new ViewEdits(draft).Create(name, create); break;
             case RoutineDefinition routine: new RoutineEdits(draft, routine).Apply(); break;
             case CreateIndex create: new IndexEdits(draft, draft.Table(create.Table).Name).Create(create); break;
@@ -48,12 +50,12 @@ internal static class Definitions
             case Alter { Kind: PgKind.Schema or PgKind.Database } alter:
                 new DatabaseEdits(draft, alter.Kind, alter.Name[0].Value).Alter(alter.Steps[0]);
                 break;
-            case Alter { Kind: PgKind.Type } alter: new EnumEdits(draft).Alter(draft.Enum(alter.Name), alter.Steps[0]); break;
+            case Alter { Kind: PgKind.Type or PgKind.Domain } alter: new UserTypeEdits(draft).Alter(alter); break;
             case Alter alter: AlterRelation(draft, alter); break;
             case Drop { Kind: PgKind.Schema or PgKind.Database } drop:
                 foreach (var dropped in drop.Objects) new DatabaseEdits(draft, drop.Kind, dropped[0].Value).Drop(drop);
                 break;
-            case Drop { Kind: PgKind.Type } drop: new Dropping(draft, drop.Cascades).Enums(drop.Objects, drop.IsConditional); break;
+            case Drop { Kind: PgKind.Type or PgKind.Domain } drop: new Dropping(draft, drop.Cascades).Types(drop); break;
             case Drop drop: new Dropping(draft, drop.Cascades).Relations(drop.Kind, drop.Objects, drop.IsConditional); break;
             case Truncate truncate: Empty(draft, truncate); break;
             case Comment comment: Describe(draft, comment); break;
@@ -66,6 +68,8 @@ internal static class Definitions
         CreateTableAs create => create.Name,
         CreateSequence create => create.Name,
         CreateEnum create => create.Name,
+        CreateComposite create => create.Name,
+        CreateDomain create => create.Name,
         CreateView create => create.Name,
         _ => null,
     };
@@ -73,7 +77,7 @@ internal static class Definitions
     private static string HomeOf(PgKind kind, List<PgName[]> paths, PgCatalog catalog) => kind is PgKind.Schema or PgKind.Database
         ? paths.Select(path => DatabaseEdits.Named(kind, path is [var name] ? name.Value : throw SchemaDraft.TwoDatabases(), catalog)).Distinct().ToList()
             is [var only] ? only : throw SchemaDraft.TwoDatabases()
-        : paths.Select(path => kind == PgKind.Type ? SchemaDraft.HomeOfEnum(catalog, path) : SchemaDraft.HomeOfRelation(catalog, path))
+        : paths.Select(path => kind is PgKind.Type or PgKind.Domain ? SchemaDraft.HomeOfType(catalog, path) : SchemaDraft.HomeOfRelation(catalog, path))
             .FirstOrDefault(home => home is not null)?.Database ?? catalog.Settings.Database;
 
     private static void AlterRelation(SchemaDraft draft, Alter alter)
@@ -150,8 +154,9 @@ internal static class Definitions
             case PgKind.Schema or PgKind.Database:
                 new DatabaseEdits(draft, comment.Kind, comment.Name[0].Value).Comment(words);
                 break;
-            case PgKind.Type:
-                draft.Put(draft.Enum(comment.Name) with { Comment = words });
+            case PgKind.Type or PgKind.Domain:
+            case PgKind.Column when draft.FindType(comment.Name) is CompositeDeclaration:
+                new UserTypeEdits(draft).Comment(comment);
                 break;
             case PgKind.Constraint:
                 new ConstraintEdits(draft, draft.Table(comment.Name).Name).Comment(comment.Part!.Value, words);

@@ -12,6 +12,7 @@ internal sealed partial class Dropping
             var dropped = $"{routine.Kind} {routine.Name}";
             Views(dropped, Schema.UsersOfRoutine(routine.Id).OfType<ViewDeclaration>());
             Routines(dropped, Schema.UsersOfRoutine(routine.Id).OfType<RoutineDeclaration>());
+            CallsOfDomains(dropped, routine.Id);
             foreach (var table in Schema.UsersOfRoutine(routine.Id).OfType<TableDeclaration>()) CallsOfTable(dropped, table.Name, routine.Id);
             if (Schema.UsersOfRoutine(routine.Id).FirstOrDefault() is not { } other) continue;
             Needed(dropped, other.Name);

@@ -27,15 +27,6 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
         }
     }
 
-    public void Enums(List<PgName[]> paths, bool isConditional)
-    {
-        foreach (var path in paths)
-        {
-            if (draft.FindEnum(path) is { } type) Enum(type);
-            else draft.Skip(isConditional, SchemaDraft.MissingType(path));
-        }
-    }
-
     public void Column(string table, PgName column, bool isConditional)
     {
         if (draft.Table(table).Find(column.Value) is null)
@@ -73,7 +64,7 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
         foreach (var table in tables) Table(table, tables);
         Routines([.. own.OfType<RoutineDeclaration>()]);
         foreach (var sequence in own.OfType<SequenceDeclaration>().Where(one => Schema.Sequence(one.Name) is not null)) Sequence(sequence.Name);
-        foreach (var type in own.OfType<EnumDeclaration>()) Enum(type);
+        foreach (var type in own.Where(one => one is EnumDeclaration or TypeDeclaration)) Type(type.Name, []);
     }
 
     private static OperationError Missing(PgKind kind, PgName[] path) =>
@@ -100,6 +91,7 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
         Views(dropped, ViewEdits.Readers(Schema, name));
         Defaults(dropped, Schema.SequencesOwnedBy(name), (table, _) => along.Contains(table));
         draft.Schema = Schema.DropTable(name);
+        UsersOfType(dropped, name, Schema.MentioningType(name), along);
     }
 
     private void Column(string table, string column)
@@ -169,6 +161,7 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
         draft.Schema = Schema.Without(view);
         BodiesUsing($"view {name}", name);
         Views($"view {name}", ViewEdits.Readers(Schema, name).Where(reader => !along.Contains(reader.Name)));
+        UsersOfType($"view {name}", name, Schema.MentioningType(name), along);
     }
 
     private void Views(string dropped, IEnumerable<ViewDeclaration> readers)
@@ -178,33 +171,5 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
             Needed(dropped, $"view {reader.Name}");
             View(reader.Name, []);
         }
-    }
-
-    private void Enum(EnumDeclaration type)
-    {
-        var dropped = $"type {type.Name}";
-        Views(dropped, Schema.Views.Where(view => Casts(view.Query)));
-        foreach (var name in Schema.Tables.Select(table => table.Name))
-        {
-            foreach (var column in draft.Table(name).Columns.Where(column => column.Type.EnumName == type.Name || Casts(column.Generated?.Text)))
-            {
-                Needed(dropped, $"column {column.Name} of table {name}");
-                Column(name, column.Name);
-            }
-
-            var table = draft.Table(name);
-            if (!EnumEdits.TextsOf(table).Any(Casts)) continue;
-            Needed(dropped, $"an expression of table {name}");
-            draft.Put(table with
-            {
-                Columns = [.. table.Columns.Select(column => Casts(column.Default) ? column with { Default = null } : column)],
-                Checks = table.Checks.RemoveAll(check => Casts(check.Condition.Text)),
-                Indexes = table.Indexes.RemoveAll(index => Casts(index.Where?.Text) || index.Parts.Any(part => Casts(part.Expression?.Text))),
-            });
-        }
-
-        draft.Schema = Schema.Without(type);
-
-        bool Casts(string? text) => text is not null && new StoredText(text).CastsTo(type.Name);
     }
 }

@@ -11,10 +11,6 @@ internal sealed class EnumEdits(SchemaDraft draft)
 {
     private const int MaxLabelBytes = 63, MaxLabels = 10_000;
 
-    /// <summary>All expressions that a table keeps.</summary>
-    public static IEnumerable<string> TextsOf(TableDeclaration table) =>
-        table.Columns.Select(column => column.Default).OfType<string>().Concat(ConditionsOf(table).Select(expression => expression.Text));
-
     public void Create(string name, List<string> labels)
     {
         // An unqualified name would always mean the built-in type.
@@ -41,8 +37,10 @@ internal sealed class EnumEdits(SchemaDraft draft)
                 break;
             case Rename renamed when !renamed.IsOfSchema || name != type.Name:
                 draft.Schema = draft.Schema.ChangeEnum(type.Name, type with { Name = draft.FreeForType(name) });
-                Respell(text => new StoredText(text).WithType(type.Name, name));
+                draft.RenamedTypes[type.Name] = name;
                 break;
+            case not (Rename or Ignored):
+                throw PgError.Of("42P01", $"relation \"{draft.Short(name)}\" does not exist");
         }
 
         if (draft.Schema.Enum(name) is { } changed && changed != type) FollowInViews(type.Name, changed);
@@ -99,10 +97,20 @@ internal sealed class EnumEdits(SchemaDraft draft)
             column.Type.EnumName == old ? column with { Type = column.Type with { EnumName = type.Name, Labels = type.Labels } } : column;
     }
 
-    private void Respell(Func<string, string> respell)
+    /// <summary>Rewrites the stored expressions and queries of some declarations.</summary>
+    public void Respell(List<Declaration> all, Func<string, string> respell)
     {
-        foreach (var view in draft.Schema.Views) draft.Put(view with { Query = respell(view.Query) });
-        foreach (var table in draft.Schema.Tables.Where(table => TextsOf(table).Any(text => respell(text) != text)))
+        foreach (var domain in all.OfType<DomainDeclaration>())
+        {
+            draft.Put(domain with
+            {
+                Default = domain.Default is null ? null : respell(domain.Default),
+                Checks = [.. domain.Checks.Select(check => check with { Condition = Respelled(check.Condition)! })],
+            });
+        }
+
+        foreach (var view in all.OfType<ViewDeclaration>()) draft.Put(view with { Query = respell(view.Query) });
+        foreach (var table in all.OfType<TableDeclaration>().Where(table => table.StagedAs is null))
         {
             draft.Put(table with
             {

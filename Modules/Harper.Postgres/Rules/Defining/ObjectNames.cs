@@ -28,7 +28,7 @@ internal static class ObjectNames
         return distinct;
     }
 
-    public static IEnumerable<string> OfConstraints(TableDeclaration table) => table.Checks.Select(check => check.Name)
+    public static IEnumerable<string> OfConstraints(TableDeclaration table) => table.OwnChecks.Select(check => check.Name)
         .Concat(table.ForeignKeys.Select(key => key.Name))
         .Concat(table.Indexes.Where(index => index.Role is IndexRole.UniqueConstraint or IndexRole.PrimaryKey).Select(index => index.Name));
 

@@ -65,6 +65,7 @@ internal sealed class RewrittenRows(SchemaDraft draft, TableChange change, PgTab
             {
                 ColumnFill.Counted counted => PgValue.Whole(Next(counted, earlier), PgType.Int8),
                 ColumnFill.Relabelled labels => Relabelled(stored.ValueOf(row, column.Name), labels),
+                ColumnFill.Reshaped old => TypePropagation.Reshaped(stored.ValueOf(row, column.Name), old.Before, column.Type),
                 _ => computed[place],
             }));
         }

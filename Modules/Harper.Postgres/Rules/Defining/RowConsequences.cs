@@ -116,6 +116,7 @@ internal sealed class RowConsequences
     public IEnumerable<string> Sources =>
         _draft.Schema.ChangesSince(_draft.Before).Select(change => change.After).OfType<ViewDeclaration>()
             .SelectMany(view => view.Reads).Select(source => source.Name)
+            .Concat(TypePropagation.TypesInUse(_draft))
             .Concat(NewlyCalled)
             .Concat(Names.Select(_draft.Before.PrefixOf).Where(prefix => prefix is not ""));
 

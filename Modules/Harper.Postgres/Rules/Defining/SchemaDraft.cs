@@ -15,6 +15,9 @@ internal abstract record ColumnFill
     public sealed record Counted(string Sequence) : ColumnFill;
 
     public sealed record Relabelled(string Label, string To) : ColumnFill;
+
+    /// <summary>The column has a composite type whose fields have changed.</summary>
+    public sealed record Reshaped(ColumnType Before) : ColumnFill;
 }
 
 /// <summary>What one statement makes of the schema of one database. Nothing of it counts until the whole statement has passed.</summary>
@@ -48,6 +51,9 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
     /// <summary>For a table that the statement renames, its name before.</summary>
     public Dictionary<string, string> OldNames { get; } = [];
 
+    /// <summary>The new names of types, including the row types of tables and views.</summary>
+    public Dictionary<string, string> RenamedTypes { get; } = [];
+
     public List<(string State, string Words)> Notices { get; } = [];
 
     public string OldNameOf(string table) => OldNames.GetValueOrDefault(table, table);
@@ -70,8 +76,8 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
         home is var (database, prefix) && prefix + path[^1].Value is var name
         && (KindIn(catalog.SchemaOf(database), name) is not null || catalog.Find([new PgName(database), new PgName(name)]) is PgTable));
 
-    public static PgHome? HomeOfEnum(PgCatalog catalog, PgName[] path) => catalog.SchemasOf(path).Cast<PgHome?>()
-        .FirstOrDefault(home => home is var (database, prefix) && catalog.SchemaOf(database).Enum(prefix + path[^1].Value) is not null);
+    public static PgHome? HomeOfType(PgCatalog catalog, PgName[] path) => catalog.SchemasOf(path).Cast<PgHome?>()
+        .FirstOrDefault(home => home is var (database, prefix) && catalog.SchemaOf(database).FindType(prefix + path[^1].Value) is not null);
 
     /// <summary>The schema in which a new object is made.</summary>
     public static PgHome HomeFor(PgName[] path, PgCatalog catalog) =>
@@ -114,7 +120,7 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
         var text = new StoredText(written);
         var types =
             from cast in text.Casts
-            let home = HomeOfEnum(Catalog, cast.Path)
+            let home = HomeOfType(Catalog, cast.Path)
             where home is { Prefix: not "" }
             select (cast.At, cast.Last.End, PgNames.Quoted(home.Value.Stored(cast.Path[^1]).Value));
         var sequences =
@@ -130,9 +136,15 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
     /// <summary>The kind of the relation that a path names; null: there is none.</summary>
     public PgKind? KindOf(PgName[] path) => HomeOf(path) is var home && IsHere(home) ? KindOf(NameIn(home, path)) : null;
 
-    public EnumDeclaration? FindEnum(PgName[] path) => HomeOfEnum(Catalog, path) is var home && IsHere(home) ? Schema.Enum(NameIn(home, path)) : null;
+    public Declaration? FindType(PgName[] path) => HomeOfType(Catalog, path) is var home && IsHere(home) ? Schema.FindType(NameIn(home, path)) : null;
 
-    public EnumDeclaration Enum(PgName[] path) => FindEnum(path) ?? throw MissingType(path);
+    /// <summary>An enum, composite type or domain that must exist.</summary>
+    public Declaration Type(PgKind kind, PgName[] path) => (FindType(path) ?? throw MissingType(path)) switch
+    {
+        not DomainDeclaration when kind == PgKind.Domain => throw NoSuch(kind, path),
+        TableDeclaration or ViewDeclaration => throw PgError.Of("42809", $"{path[^1]} is a table's row type"),
+        var type => type,
+    };
 
     /// <summary>The name of a relation that must exist, and be of this kind.</summary>
     public string Require(PgKind kind, PgName[] path) => (KindOf(path) ?? throw Missing(path)) == kind ? NameOf(path) : throw NoSuch(kind, path);
@@ -157,13 +169,14 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
     /// <summary>Refuses the name of a new relation if it is taken.</summary>
     public string Free(string name)
     {
-        if (KindOf(name) is not null) throw PgError.Of("42P07", $"relation \"{Short(name)}\" already exists");
+        if (KindOf(name) is not null || Schema.FindType(name) is CompositeDeclaration)
+            throw PgError.Of("42P07", $"relation \"{Short(name)}\" already exists");
         return ObjectNames.Checked(name);
     }
 
     /// <summary>In PostgreSQL a table or a view is also a type.</summary>
     public string FreeForType(string name) =>
-        Schema.Enum(name) is not null || KindOf(name) is PgKind.Table or PgKind.View ? throw PgError.Of("42710", $"type \"{Short(name)}\" already exists")
+        Schema.FindType(name) is not null || KindOf(name) is PgKind.Table or PgKind.View ? throw PgError.Of("42710", $"type \"{Short(name)}\" already exists")
         : ObjectNames.Checked(name);
 
     /// <summary>Throws the error, unless the statement has IF EXISTS or IF NOT EXISTS.</summary>

@@ -72,6 +72,11 @@ internal sealed class StoredText
         return place;
     }
 
+    /// <summary>A table may be named date or zone, but <c>x::date</c> and <c>AT TIME ZONE 'UTC'</c> do not mean its row type.</summary>
+    private bool IsBuiltInType(int first, int last) => first < last ? _tokens[first].Value == PgCatalog.Own
+        : PgType.Find(_tokens[first].Value) is not null || (first > 0 && _tokens[first - 1].Is("time"))
+            || _tokens[first] is { Kind: TokenKind.Word, Value: "int" or "decimal" or "dec" or "double" or "float" or "between" or "escape" };
+
     /// <summary>A type stands after <c>::</c>, after the AS of a CAST, or before a literal.</summary>
     private IEnumerable<(int At, SqlToken Last, PgName[] Path)> FindCasts()
     {
@@ -85,7 +90,8 @@ internal sealed class StoredText
             (var first, place) = (place, LastOfPath(place));
             var isType = before.Is("::") || (before.Is("as") && open.TryPeek(out var isCast) && isCast)
                 || (place + 1 < _tokens.Count && _tokens[place + 1].Kind == TokenKind.Text && !PgNames.Reserved.Contains(_tokens[place].Value));
-            if (isType) yield return (_tokens[first].At, _tokens[place], [.. _tokens[first..(place + 1)].Where(IsName).Select(one => new PgName(one.Value))]);
+            if (isType && !IsBuiltInType(first, place))
+                yield return (_tokens[first].At, _tokens[place], [.. _tokens[first..(place + 1)].Where(IsName).Select(one => new PgName(one.Value))]);
         }
     }
 }

@@ -149,7 +149,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
             {
                 IsRequired = source.IsRequired,
                 Collation = source.Collation,
-                Default = copiesDefault ? source.Default : null,
+                Default = copiesDefault ? source.OwnDefault : null,
                 Sequence = copiesDefault ? source.Sequence : null,
                 Generated = like.Included.Contains("generated") ? source.Generated : null,
                 Comment = like.Included.Contains("comments") ? source.Comment : null,
@@ -165,7 +165,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
     {
         var source = ModelOf(like);
         var copiesComments = like.Included.Contains("comments");
-        foreach (var check in like.Included.Contains("constraints") ? source.Checks : [])
+        foreach (var check in like.Included.Contains("constraints") ? source.OwnChecks : [])
         {
             var copy = new CheckDeclaration(_constraints.Free(check.Name), check.Condition) { Comment = copiesComments ? check.Comment : null };
             draft.Put(Table with { Checks = Table.Checks.Add(copy) });

@@ -35,7 +35,11 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     /// <summary>The column with this default, or with the sequence that it draws from.</summary>
     public ColumnDeclaration WithDefault(ColumnDeclaration column, PgExpression? value)
     {
-        column = column with { Default = null, Sequence = null };
+        column = column with { Default = null, Sequence = null, InheritsDefault = null };
+
+        // DEFAULT NULL overrides the default of a domain.
+        if (column.Type.Domain is not null && value is not null && Uncast(value.Term) is PgTerm.Constant { Value: null })
+            return column with { Default = "NULL" };
         if (value is null || Uncast(value.Term) is PgTerm.Constant { Value: null }) return column;
         if (value.Term is PgTerm.Function { Name: "nextval", Arguments: [var named] } && Uncast(named) is PgTerm.Constant { Value: string sequence })
             return column with { Sequence = SequenceFor(column, sequence) };
@@ -90,7 +94,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     /// <summary>The expressions must still have a meaning after a column has got another type.</summary>
     public void CheckAgain()
     {
-        foreach (var check in table.Checks) Check(Stored(check.Condition.Text));
+        foreach (var check in table.OwnChecks) Check(Stored(check.Condition.Text));
         foreach (var index in table.Indexes)
         {
             if (index.Where is { } where) Predicate(Stored(where.Text));

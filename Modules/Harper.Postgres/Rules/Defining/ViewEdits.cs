@@ -28,10 +28,11 @@ internal sealed class ViewEdits(SchemaDraft draft)
 
         ColumnType TypeOf(PgOutput output, int place)
         {
+            if (output.Value.DeclaredType is { Database: { } database } own)
+                return database == draft.Database ? PgColumnTypes.Of(own) : throw SchemaDraft.TwoDatabases();
             var type = items.ElementAtOrDefault(place)?.Value is PgTerm.Cast { Sizes: [_, ..] } cast ? PgColumnTypes.Of(cast, draft.Catalog)
                 : output.Value.Origin?.Column is { Attribute.Column: { } stored } origin && origin.Type == output.Type ? stored : PgColumnTypes.Of(output.Type);
-            return PgColumnTypes.TypeOf(type, draft.Database).Oid == output.Type.Oid || type.Family != TypeFamily.Enum ? type
-                : throw SchemaDraft.TwoDatabases();
+            return type.Base;
         }
     }
 
@@ -73,6 +74,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
     /// <summary><c>FROM orders</c> becomes <c>FROM sales AS orders</c>.</summary>
     public void FollowRelation(string old, string to)
     {
+        draft.RenamedTypes[old] = to;
         StandardBodies.RefuseRename(draft.Schema, old);
         foreach (var view in Readers(draft.Schema, old))
         {

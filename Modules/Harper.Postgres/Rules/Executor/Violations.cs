@@ -84,7 +84,7 @@ internal static class Violations
         var stored = table is null ? error : broken switch
         {
             { Kind: ViolationKind.Row, Column: { } column } => breaches.StoredNull(table, column),
-            { Kind: ViolationKind.Row } => breaches.StoredCheck(table, table.Checks.First(check => check.Name == broken.Constraint)),
+            { Kind: ViolationKind.Row } => breaches.StoredCheck(table, table.OwnChecks.First(check => check.Name == broken.Constraint)),
             { Kind: ViolationKind.Taken } => breaches.StoredTwice(
                 table, table.Indexes.First(index => index.Name == broken.Constraint), [.. broken.Values.Select(value => (ReadOnlyMemory<byte>)value)]),
             _ => error,

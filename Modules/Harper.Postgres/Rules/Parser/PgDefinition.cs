@@ -1,7 +1,7 @@
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>The kinds of object that a statement can define.</summary>
-internal enum PgKind : byte { Table, Index, Sequence, Type, View, Schema, Database, Column, Constraint }
+internal enum PgKind : byte { Table, Index, Sequence, Type, Domain, View, Schema, Database, Column, Constraint }
 
 /// <summary>A statement that defines, changes or drops something, as it was written.</summary>
 /// <param name="Tag">What the client is told when it has run.</param>
@@ -38,6 +38,11 @@ internal abstract record PgDefinition(string Tag) : PgStatement
     public sealed record CreateSequence(PgName[] Name, PgSequenceOptions Options) : PgDefinition("CREATE SEQUENCE");
 
     public sealed record CreateEnum(PgName[] Name, List<string> Labels) : PgDefinition("CREATE TYPE");
+
+    public sealed record CreateComposite(PgName[] Name, List<PgAlteration> Attributes) : PgDefinition("CREATE TYPE");
+
+    /// <param name="Definition">A domain has the syntax of a column.</param>
+    public sealed record CreateDomain(PgName[] Name, PgAlteration.AddColumn Definition) : PgDefinition("CREATE DOMAIN");
 
     public sealed record CreateView(PgName[] Name, List<PgName> Columns, PgQuery Query, string QueryText, bool Replaces) : PgDefinition("CREATE VIEW");
 

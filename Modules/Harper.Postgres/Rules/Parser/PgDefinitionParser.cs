@@ -14,11 +14,13 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         "constraint", "text", "search", "access", "large", "trusted", "procedural",
     ];
 
-    private static readonly string[] Absent = ["trigger", "extension", "materialized view", "domain"];
+    private static readonly string[] Absent = ["trigger", "extension", "materialized view"];
 
     private readonly PgTableParser _tables = new(tokens, queries.Terms);
     private readonly PgSequenceParser _sequences = new(tokens);
     private readonly int _start = tokens.Place;
+
+    private UserTypeParser Types => new(tokens, _tables, queries.Terms);
 
     public static bool IsAt(PgTokens tokens) =>
         tokens.IsAny("create", "alter", "drop", "truncate", "comment", "vacuum", "analyze", "analyse", "reindex", "checkpoint");
@@ -48,7 +50,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         return PgError.NotServed(string.Join(' ', words).TrimEnd().ToUpperInvariant(), remedy, tokens.At);
     }
 
-    private PgKind Kind() => tokens.TakeAny("table", "index", "sequence", "type", "view", "schema", "database") is { } word
+    private PgKind Kind() => tokens.TakeAny("table", "index", "sequence", "type", "domain", "view", "schema", "database") is { } word
         ? Enum.Parse<PgKind>(word, ignoreCase: true) : throw Refused();
 
     private PgDefinition Creation()
@@ -66,6 +68,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
             PgKind.Table => Table(tokens.ObjectPath()),
             PgKind.Sequence => new CreateSequence(tokens.ObjectPath(), SequenceOptions()),
             PgKind.Type => Enumeration(tokens.ObjectPath()),
+            PgKind.Domain => Types.Domain(),
             PgKind.View => View(replaces: false),
             PgKind.Schema => Schema(),
             _ => Database(tokens.Name().Value),
@@ -135,9 +138,10 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     private PgSequenceOptions SequenceOptions() =>
         _sequences.Options() is { Name: null } options ? options : throw PgError.Syntax("invalid sequence option SEQUENCE NAME");
 
-    private CreateEnum Enumeration(PgName[] name)
+    private PgDefinition Enumeration(PgName[] name)
     {
-        if (!tokens.Take("as", "enum")) throw PgError.NotServed("CREATE TYPE other than AS ENUM", at: tokens.At);
+        if (tokens.Is("as", "(")) return Types.Composite(name);
+        if (!tokens.Take("as", "enum")) throw PgError.NotServed("CREATE TYPE of a range, base or shell type", at: tokens.At);
         return new CreateEnum(name, tokens.Take("(", ")") ? [] : tokens.Enclosed(tokens.Text));
     }
 
@@ -192,8 +196,9 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     {
         var (kind, isConditional) = (Kind(), tokens.Take("if", "exists"));
         var name = kind == PgKind.Table ? TablePath() : tokens.ObjectPath();
-        if (kind is PgKind.Table or PgKind.View or PgKind.Sequence or PgKind.Type && tokens.Take("set", "schema"))
+        if (kind is PgKind.Table or PgKind.View or PgKind.Sequence or PgKind.Type or PgKind.Domain && tokens.Take("set", "schema"))
             return new Alter(kind, name, [new PgAlteration.Rename(tokens.Name().Value, IsOfSchema: true)]) { IsConditional = isConditional };
+        if (kind == PgKind.Type && tokens[1].Is("attribute")) return new Alter(kind, name, Types.AttributeSteps());
         var steps = kind is PgKind.Table or PgKind.View or PgKind.Index ? tokens.List(_tables.Step) : [_tables.StepOfAny() ?? StepOf(kind)];
         if (steps.Count > 1 && steps.Exists(step => step is PgAlteration.Rename or PgAlteration.RenameColumn or PgAlteration.RenameConstraint))
             throw PgError.Syntax("RENAME needs a statement of its own", tokens.At);
@@ -212,8 +217,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
             return new PgAlteration.SetOptions([new(name, value)]);
         }
 
+        if (kind == PgKind.Domain) return Types.DomainStep();
         if (kind != PgKind.Type) throw PgError.NotServed($"this ALTER {kind.ToString().ToUpperInvariant()}", at: tokens.At);
-        if (tokens[1].Is("attribute")) throw PgError.NotServed("changing an attribute of a composite type", at: tokens.At);
         if (tokens.Take("rename", "value")) return new PgAlteration.RenameLabel(tokens.Before("to", tokens.Text()), tokens.Text());
         var (isConditional, label, side) = (tokens.Expect("add", "value").Take("if", "not", "exists"), tokens.Text(), tokens.TakeAny("before", "after"));
         return new PgAlteration.AddLabel(label, side is null ? null : tokens.Text(), side == "before") { IsConditional = isConditional };
@@ -258,7 +263,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         if (tokens.Expect("on").Take("constraint"))
         {
             var constraint = tokens.Before("on", tokens.Name());
-            return new Comment(PgKind.Constraint, tokens.ObjectPath(), constraint, Words());
+            var isOfDomain = !tokens[1].Is("is") && !tokens[1].Is(".") && tokens.Take("domain");
+            return new Comment(isOfDomain ? PgKind.Domain : PgKind.Constraint, tokens.ObjectPath(), constraint, Words());
         }
 
         var (kind, path) = (tokens.Take("column") ? PgKind.Column : Kind(), tokens.ObjectPath());

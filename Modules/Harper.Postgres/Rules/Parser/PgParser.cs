@@ -144,7 +144,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
         tokens.Expect("set");
         do
         {
-            if (tokens[1].Is("[")) AssignToSubscript(assignments);
+            if (tokens[1].Is("[") || tokens[1].Is(".")) AssignToSubscript(assignments);
             else assignments.AddRange(Assignment());
         }
         while (tokens.Take(","));
@@ -157,11 +157,12 @@ internal sealed class PgParser(PgTokens tokens, string text)
         var at = tokens.At;
         var column = tokens.Mention(at, tokens.Name());
         List<PgTerm> subscripts = [];
+        var fields = tokens.Take(".") ? tokens.Path() : [];
         while (tokens.Take("["))
         {
             if (!tokens.Is(":")) subscripts.Add(_queries.Terms.Parse());
             tokens.Refuse(":", "assign the whole array", "assigning to a slice");
-            tokens.Expect("]").Refuse(".", name: "assigning to a field");
+            tokens.Expect("]").Refuse(".", name: "assigning to a field of an array element");
         }
 
         if (subscripts.Count > MaxSubscripts) throw PgError.TooComplex($"an assignment has at most {MaxSubscripts} subscripts");
@@ -170,7 +171,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
         var table = _target!.Alias is { } alias ? new PgName(alias) : _target.Path[^1];
         var container = earlier < 0 ? new PgTerm.Named(at, [table, column]) : assignments[earlier].Value;
         if (earlier >= 0) assignments.RemoveAt(earlier);
-        assignments.Add((column, new PgTerm.SubscriptAssignment(at, container, subscripts, _queries.Terms.Parse())));
+        assignments.Add((column, new PgTerm.SubscriptAssignment(at, container, subscripts, _queries.Terms.Parse()) { Fields = fields }));
     }
 
     private IEnumerable<(PgName, PgTerm)> Assignment()

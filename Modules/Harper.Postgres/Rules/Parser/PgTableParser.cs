@@ -163,7 +163,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         return like;
     }
 
-    private PgTerm.Cast Type() => PgTypeParser.CastOf(new PgTerm.Default(tokens.At), tokens);
+    public PgTerm.Cast Type() => PgTypeParser.CastOf(new PgTerm.Default(tokens.At), tokens);
 
     private AddColumn Column()
     {
@@ -180,7 +180,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         return column;
     }
 
-    private AddColumn WithRule(AddColumn column, PgName own)
+    public AddColumn WithRule(AddColumn column, PgName own)
     {
         if (Collation() is { } collation) return column with { Collation = collation };
         var (at, name) = (tokens.At, tokens.Take("constraint") ? tokens.Name().Value : null);

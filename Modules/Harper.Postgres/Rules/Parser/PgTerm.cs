@@ -50,7 +50,11 @@ internal abstract record PgTerm(int At)
     public sealed record Nested(int At, PgQuery Query, SubQueryKind Kind) : PgTerm(At);
 
     /// <summary>The new value of a column after <c>SET column[subscript] = value</c>.</summary>
-    public sealed record SubscriptAssignment(int At, PgTerm Container, List<PgTerm> Subscripts, PgTerm Value) : PgTerm(At);
+    public sealed record SubscriptAssignment(int At, PgTerm Container, List<PgTerm> Subscripts, PgTerm Value) : PgTerm(At)
+    {
+        /// <summary>The fields before the subscripts, as in <c>SET column.field = value</c>.</summary>
+        public PgName[] Fields { get; init; } = [];
+    }
 
     /// <summary>One of the values of <c>SET (a, b) = (SELECT ...)</c>.</summary>
     public sealed record SubqueryColumn(int At, Nested Row, int Index, int Count) : PgTerm(At);

@@ -22,8 +22,17 @@ internal sealed class DomainValues(PgContext context)
     public static object? Checked(object? value, PgType type, PgContext context, CastPlace place = CastPlace.Assignment) =>
         type.HasDomain ? Checked(value, type, type, context, place) : value;
 
-    /// <summary>Whether the condition of a check constraint is false for a value.</summary>
-    public static bool Violates(object? value, PgType domain, string condition, PgContext context) =>
+    /// <summary>Binds the condition of a check constraint, in which VALUE stands for the given value.</summary>
+    public static Typed Bind(PgTerm condition, PgLowering statement, Typed value)
+    {
+        var names = new PgNamespace([], [new ScopeColumn(DomainDeclaration.Value, _ => value with { Collation = null })]);
+        return new PgScope(statement) { Names = names }.In("check constraints").Condition(condition, "CHECK");
+    }
+
+    /// <summary>The only input of a formula.</summary>
+    public static Typed Slot(PgType type) => new(new Field(0, 0, 0, DomainDeclaration.Value, null), type);
+
+    private static bool Violates(object? value, PgType domain, string condition, PgContext context) =>
         OfContext.GetValue(context, static its => new DomainValues(its)).Evaluate(value, domain, condition) is false;
 
     /// <param name="named">Errors name the outermost of several domains that are based on each other.</param>
@@ -62,11 +71,9 @@ internal sealed class DomainValues(PgContext context)
 
     private (Formula, SqlRun) Compile(PgType domain, string condition)
     {
-        const string Name = DomainDeclaration.Value;
         var run = new SqlRun(context.Host, new SqlText(""), 0) { IsTyped = true, Session = context };
-        var value = new ScopeColumn(Name, at => new Typed(new Field(at, 0, 0, Name, null), domain.Base));
-        var scope = new PgScope(new PgLowering(context, run, [], [])) { Names = new PgNamespace([], [value]) }.In("check constraints");
-        var test = context.Catalog.AtHome(domain.Database!, () => scope.Condition(RowExpressions.Parse(condition), "CHECK"));
+        var statement = new PgLowering(context, run, [], []);
+        var test = context.Catalog.AtHome(domain.Database!, () => Bind(RowExpressions.Parse(condition), statement, Slot(domain.Base)));
         return (new Formulas(run).Of(test.Value), run);
     }
 }

@@ -17,9 +17,26 @@ internal static class RowValues
     /// <summary>Gives a whole row the type of its table, unless it is that of a join or lacks columns that the role may not read.</summary>
     public static Typed AsWholeRow(Typed row, List<ScopeColumn> columns)
     {
-        var type = columns is [{ Source: { } source }, ..] ? source.RowType() : null;
+        var type = columns is [{ Source: { } source }, ..] ? source.RowType() : columns.FirstOrDefault()?.RowType;
         var fits = type is not null && type.Fields.Select(one => (one.Name, one.Type.Base)).SequenceEqual(row.Type.Fields);
         return (fits ? Typed.Native(row.At, "[]", type!, row.Fields!) : row) with { Fields = row.Fields, IsWholeRow = true };
+    }
+
+    /// <summary>A copy of a row with a new value for one field. The other fields of a null row are null.</summary>
+    public static Typed WithField(PgLowering statement, Typed row, PgName name, Func<Typed, Typed> change)
+    {
+        var fields = row.Type.Fields;
+        var index = Array.FindIndex(fields, field => field.Name == name.Value);
+        if (index < 0) throw row.Type.IsComposite ? NoField(row, name) : PgError.Mismatch($"type {row.Type} is not composite", row.At);
+        var value = statement.Convert(change(statement.Again(row).Field(index)), fields[index].Type, CastPlace.Assignment);
+        return statement.Compute(row.At, $"set field {index}", row.Type, Assign, row, value);
+
+        object Assign(object?[] given)
+        {
+            var copy = given[0] is object?[] old ? [.. old] : new object?[fields.Length];
+            copy[index] = given[1];
+            return copy;
+        }
     }
 
     /// <summary>A row IS NULL if all its fields are null, and IS NOT NULL if none is.</summary>

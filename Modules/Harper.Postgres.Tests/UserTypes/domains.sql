@@ -1,0 +1,68 @@
+CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE DOMAIN small positive DEFAULT 7 CONSTRAINT below CHECK (VALUE < 10)
+CREATE DOMAIN code AS varchar(3) NOT NULL DEFAULT 'abc' CHECK (VALUE ~ '^[a-z]+$'); CREATE DOMAIN few AS int[] CHECK (cardinality(VALUE) < 3)
+CREATE TYPE mood AS ENUM ('sad', 'glad'); CREATE DOMAIN good AS mood CHECK (VALUE <> 'sad'::mood); CREATE TYPE holder AS (n positive, c code)
+CREATE DOMAIN bad AS int CHECK (other > 0)
+CREATE DOMAIN bad AS int UNIQUE
+CREATE DOMAIN bad AS int DEFAULT 'x'
+CREATE DOMAIN small AS int
+SELECT 1::positive, '2'::small + 1, NULL::positive, 'abcd'::code, pg_typeof(1::small), pg_typeof(1::small + 1), (ARRAY[1, 2]::few)[2]
+SELECT 0::small
+SELECT 10::small
+SELECT NULL::code
+SELECT 'a'::code(2)
+SELECT ARRAY[1, 0]::positive[]
+SELECT '{1,2,3}'::few
+SELECT '(1,)'::holder
+SELECT ROW(0, 'a')::holder
+SELECT json_populate_record(NULL::holder, '{"n": 1}')
+SELECT n::positive FROM generate_series(2, 0, -1) n
+PREPARE twice (positive) AS SELECT $1 * 2
+EXECUTE twice (2)
+EXECUTE twice (0)
+CREATE TABLE item (id positive PRIMARY KEY, value small, c code, none small DEFAULT NULL, f few, g good)
+INSERT INTO item (id) VALUES (1) RETURNING *, pg_typeof(value)
+INSERT INTO item VALUES (2, DEFAULT, 'x', 3, '{1}', 'glad') RETURNING item
+INSERT INTO item (id) VALUES (0)
+INSERT INTO item (id, c) VALUES (3, NULL)
+INSERT INTO item (id, c) VALUES (3, 'long')
+INSERT INTO item (id, g) VALUES (3, 'sad')
+UPDATE item SET value = value + 3
+UPDATE item SET f = f || ARRAY[1, 2]
+INSERT INTO item (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET c = 'A'
+CREATE TABLE child (id int REFERENCES item); INSERT INTO child VALUES (1)
+ALTER TABLE child ADD COLUMN s small; TABLE child
+ALTER TABLE child ADD COLUMN c code DEFAULT NULL
+ALTER DOMAIN positive ADD CONSTRAINT tiny CHECK (VALUE < 5)
+ALTER DOMAIN positive ADD CONSTRAINT tiny CHECK (VALUE < 5) NOT VALID
+INSERT INTO child VALUES (1, 6)
+ALTER DOMAIN positive VALIDATE CONSTRAINT tiny
+ALTER DOMAIN positive RENAME CONSTRAINT tiny TO low; ALTER DOMAIN positive DROP CONSTRAINT low; ALTER DOMAIN positive DROP CONSTRAINT IF EXISTS low
+ALTER TABLE child DROP CONSTRAINT below
+ALTER DOMAIN small SET NOT NULL
+ALTER DOMAIN small SET DEFAULT 8; INSERT INTO child VALUES (2) RETURNING *
+ALTER DOMAIN code DROP DEFAULT; INSERT INTO item (id) VALUES (3)
+BEGIN; ALTER DOMAIN code DROP NOT NULL; INSERT INTO item (id, c) VALUES (3, NULL); ROLLBACK
+ALTER DOMAIN small RENAME TO digit; ALTER TABLE item RENAME value TO amount; ALTER TYPE mood RENAME TO feeling
+UPDATE item SET amount = 10
+ALTER TABLE child ALTER s TYPE int; INSERT INTO child VALUES (1, 50), (1, DEFAULT) RETURNING *
+ALTER TABLE child ALTER s TYPE digit
+ALTER TABLE child ALTER s TYPE positive; INSERT INTO child VALUES (1, 0)
+CREATE TABLE nested (ns positive[], h holder, hs holder[]); INSERT INTO nested VALUES ('{1,NULL}', (1, 'a'), NULL)
+INSERT INTO nested (ns) VALUES ('{1,0}')
+UPDATE nested SET h.n = 0
+CREATE TABLE copied AS SELECT id, amount, amount::int AS plain FROM item; CREATE TABLE alike (LIKE item INCLUDING ALL)
+UPDATE copied SET plain = 0
+UPDATE copied SET amount = 0
+INSERT INTO alike (id) VALUES (0)
+CREATE VIEW amounts AS SELECT id, 5::digit AS five FROM item
+DROP DOMAIN positive
+DROP DOMAIN holder
+DROP DOMAIN IF EXISTS missing
+BEGIN; DROP DOMAIN positive CASCADE; SELECT * FROM item ORDER BY c; TABLE nested; ROLLBACK
+COMMENT ON DOMAIN digit IS 'a domain'; COMMENT ON CONSTRAINT below ON DOMAIN digit IS 'a check'; ALTER DOMAIN digit OWNER TO admin
+SELECT typname, typtype, typcategory, format_type(typbasetype, typtypmod), typnotnull, typdefault FROM pg_type WHERE typname IN ('code', 'digit', 'few') ORDER BY 1
+SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE contypid = 'code'::regtype OR conrelid = 'item'::regclass ORDER BY 1
+SELECT column_name, data_type, domain_name, udt_name, is_nullable, column_default FROM information_schema.columns WHERE table_name = 'item' AND column_name IN ('id', 'c', 'f') ORDER BY 1
+SELECT domain_name, data_type, character_maximum_length, domain_default, udt_name FROM information_schema.domains WHERE domain_schema = 'public' ORDER BY 1
+CREATE SEQUENCE counter
+!CREATE DOMAIN counted AS int DEFAULT nextval('counter')
