@@ -148,6 +148,7 @@ internal sealed class WriteLowering
                 $"INSERT has more {(width > columns.Count ? "expressions than target columns" : "target columns than expressions")}", insert.Rows.At);
         rows = rows is not null ? queries.Changed(rows, (value, place) => Given(columns[place], value)) : width == 0 ? Lowered.Of([], [])
             : queries.Listed(values!.Rows.ConvertAll(row => columns.Zip(row, Listed).ToList()));
+        rows = WithSessionDefaults(rows, insert.Rows.At);
         NewRows = rows.Query with { With = [.. _with, .. rows.Query.With] };
 
         // The keys that a node generates without a declared type are numbers.
@@ -174,8 +175,31 @@ internal sealed class WriteLowering
         null when ConstantDefault(column.Name) is { } constant => Typed.Of(at, constant, column.Type),
         null => Assigned(column, Typed.Of(at, null, PgType.Unknown)),
         { HasDefault: false } => Typed.Of(at, null, column.Type),
+        var declared when NeedsSession(declared) => Assigned(column, SessionDefault(declared)),
         var declared => _statement.Volatile(at, $"default {column.Name}", column.Type, _ => Defaults!(declared)),
     };
+
+    /// <summary>The statement itself computes a default whose function reads or writes, since only a query can wait for such a call.</summary>
+    private Lowered WithSessionDefaults(Lowered rows, int at)
+    {
+        if (Table.Definition.Declaration?.Columns.Any(NeedsSession) != true) return rows;
+        var omitted = Table.Columns.FindAll(column => !Inserted!.Contains(column) && DeclarationOf(column) is { } own && NeedsSession(own));
+        foreach (var column in omitted)
+        {
+            var alias = _statement.NewName();
+            rows = Lowered.Of([.. rows.From(alias), new PgOutput(column.Name, DefaultOf(column, at))], [Lowered.SourceOf(new Derived(rows.Query), alias)]);
+        }
+
+        Inserted = [.. Inserted!, .. omitted];
+        return rows;
+    }
+
+    private bool NeedsSession(ColumnDeclaration column) => RoutineReferences.IdsIn(column.Default)
+        .Any(id => RoutineLookup.WithId(_statement.Context.Catalog, id) is { } routine && !_statement.GraphOf(routine).IsSelfContained);
+
+    /// <summary>The padding gives the calls of each column their own positions, by which volatile calls are told apart.</summary>
+    private Typed SessionDefault(ColumnDeclaration column) => _statement.Context.Catalog.AtHome(Table.Database.Value, () => _statement.Collecting(
+        null, () => new PgScope(_statement).In("DEFAULT expressions").Lower(StoredText.Parse(new string(' ', column.Number) + column.Default))));
 
     private List<PgColumn> Copied(List<PgName> names)
     {

@@ -11,7 +11,7 @@ internal sealed class Dependencies(PgCatalog catalog)
     /// <summary>The letters of <c>deptype</c>: the other cannot be dropped without CASCADE, takes this one with it, or has it as a part.</summary>
     private const string Normal = "n", Automatic = "a", Internal = "i";
 
-    public IEnumerable<object?[]> Rows => catalog.Objects.SelectMany(Of);
+    public IEnumerable<object?[]> Rows => catalog.Objects.SelectMany(Of).Concat(RoutineTables.DependenciesIn(catalog));
 
     public static int ClassOf(PgObject one) =>
         one switch { PgEnum or PgUserType => Types, PgDefault => Defaults, PgConstraint or PgUserType.Check => Constraints, _ => Relations };

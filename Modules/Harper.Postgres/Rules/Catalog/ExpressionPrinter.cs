@@ -48,6 +48,7 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
         PgTerm.Member member => Field(Print(member.Value), member),
         PgTerm.Named named when named.Path[^1].Among(table.Columns, column => column.Name) is [var column] => new(PgNames.Quoted(column.Name), column.Type),
         PgTerm.Cast cast => Cast(cast),
+        PgTerm.Function { Path: [_, _] path } call when RoutineLookup.Named(context.Catalog, path) is [var routine] => Routine(call, routine),
         PgTerm.Function call => Function(call.Name, Array.ConvertAll(call.Arguments, Print)),
         PgTerm.Quantified among => Quantified(Print(among.Value), among.Sign, among.IsAll, Print(among.Among)),
         PgTerm.Operator { Sign: "not", Sides: [PgTerm.Operator { Sign: "in" or "same" or "true" or "false" } test] } =>
@@ -157,6 +158,22 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
             _ => $"{PgNames.Quoted(name)}({Listed(given)})",
         };
         return new(text, result, Binding.Call);
+    }
+
+    private Printed Routine(PgTerm.Function call, PgRoutine routine)
+    {
+        var (catalog, given) = (context.Catalog, Array.ConvertAll(call.Arguments, Print));
+        var types = new OverloadResolution(call, Array.ConvertAll(given, one => one.Type), catalog).Match(routine)?.Types;
+        var result = routine.Declared.Result.IsPolymorphic() ? PgType.Unknown : routine.TypeOf(routine.Declared.Result, catalog);
+        return new($"{RoutinePrinter.NameOf(routine, catalog)}({string.Join(", ", given.Select(Argument))})", result, Binding.Call);
+
+        string Argument(Printed value, int index)
+        {
+            var name = call.ArgumentNames.ElementAtOrDefault(index - given.Length + call.ArgumentNames.Count);
+            var text = types?[index] is { Category: not 'P' } type ? As(value, type).Text
+                : value.Untyped is { } constant ? constant.Value is string written ? StoredText.Literal(written) : "NULL" : value.Text;
+            return (call.IsVariadic && index == given.Length - 1 ? "VARIADIC " : "") + (name is null ? "" : $"{PgNames.Quoted(name)} => ") + text;
+        }
     }
 
     /// <summary>The arguments as the function takes them, and the type of its result.</summary>

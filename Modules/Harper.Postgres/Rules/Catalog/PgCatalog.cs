@@ -189,8 +189,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         where index.StoredName == stored
         select index).FirstOrDefault();
 
-    public PgType? TypeOf(long oid) =>
-        PgType.Find(oid) ?? Seen.Select(catalog => this.FindType(catalog.Database.Value, oid)).FirstOrDefault(type => type is not null);
+    public PgType? TypeOf(long oid) => PgType.Find(oid) ?? RoutineTypes.FindPseudo(oid)
+        ?? Seen.Select(catalog => this.FindType(catalog.Database.Value, oid)).FirstOrDefault(type => type is not null);
 
     /// <summary>A role is not told whether a table exists that it cannot see.</summary>
     public OperationError Missing(PgName[] path, int? at = null) =>
@@ -244,6 +244,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         _ when oid == 0 => "-",
         "regclass" => Find(oid) is { } relation ? NameOf(relation, isShort: true) : null,
         "regtype" => TypeOf(oid) is { } named ? NameOf(named, modifier: null) : null,
+        "regproc" when Routines.TryGetValue(oid, out var routine) => RoutinePrinter.NameOf(routine, this),
+        "regprocedure" when Routines.TryGetValue(oid, out var routine) => RoutinePrinter.SignatureOf(routine, this),
         "regproc" => PgProcedure.Find(oid)?.Name,
         "regprocedure" => PgProcedure.Find(oid)?.Signature,
         _ => Schemas.Where(schema => OidOf(schema) == oid).Select(ShownName).FirstOrDefault(),
@@ -252,6 +254,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public long OidOf(string text, PgType type) =>
         FindOid(text, type) ?? throw (type == PgType.Regclass ? Missing(PathOf(text))
             : type == PgType.Regnamespace ? PgError.Of("3F000", $"schema \"{SqlText.Short(text)}\" does not exist")
+            : (type == PgType.Regproc || type == PgType.Regprocedure) && RoutineFunctions.Missing(text, this) is { } missing ? missing
             : PgError.NotServed($"the {type} {SqlText.Short(text)}"));
 
     public long? FindOid(string text, PgType type)
@@ -264,6 +267,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
             "regclass" => FindRelation(path)?.Oid
                 ?? (this.FindType(path) is { IsComposite: true, HasDomain: false } row ? OidOf($"{row.Database}/{row.Name}") : null),
             "regtype" => TypeNamed(text)?.Oid,
+            "regproc" or "regprocedure" when RoutineFunctions.FindOid(text, this) is { } oid => oid,
             "regproc" => PgProcedure.All.FirstOrDefault(known => known.Name == path[^1].Value)?.Oid,
             "regprocedure" => PgProcedure.All.FirstOrDefault(known => Unspaced(known.Signature) == Unspaced(path[^1].Value))?.Oid,
             _ => SchemaOf(path[^1]) is { } home ? OidOf(home.Schema) : null,
@@ -282,6 +286,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     {
         var type = PgTypeParser.Type(new PgTokens(text));
         if ((type.Element ?? type).Path is not { } path) return type;
+        if (RoutineTypes.FindPseudo(type.Name) is { } pseudo) return pseudo;
         return this.FindType(Array.ConvertAll(path, name => new PgName(name))) is var found && type.Element is null ? found : found?.Array;
     }
 

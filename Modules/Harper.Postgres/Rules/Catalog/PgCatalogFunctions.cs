@@ -35,19 +35,23 @@ internal static class PgCatalogFunctions
 
     private static IEnumerable<PgFunction> OfObjects =>
     [
+        .. RoutineFunctions.All,
         Lax("pg_typeof", "any > regtype", a => a.Types[0].Oid),
         Lax("format_type", "oid int4 > text", a => a[0] is null ? null
             : a.Context.Catalog.TypeOf(a.Whole(0)) is { } type ? a.Context.Catalog.NameOf(type, a[1] is null ? null : (int)a.Whole(1))
             : a.Whole(0) == 0 ? "-" : "???"),
         .. new[] { PgType.Regclass, PgType.Regtype, PgType.Regnamespace }
             .Select(type => Strict($"to_{type}", $"text > {type}", a => a.Context.Catalog.FindOid(a.Text(0), type))),
-        Strict("pg_get_userbyid", "oid > name", a => a.Whole(0) == PgCatalog.UserOid ? a.Context.Settings.User : $"unknown (OID={a.Whole(0)})"),
+        Strict("pg_get_userbyid", "oid > name", a => a.Whole(0) == PgCatalog.UserOid ? a.Context.Settings.User
+            : RoutineTables.OtherOwners(a.Context.Catalog).FirstOrDefault(name => RoutineTables.OidOfUser(name, a.Context.Catalog) == a.Whole(0))
+                ?? $"unknown (OID={a.Whole(0)})"),
         Strict("pg_table_is_visible", "oid > bool", a => RelationOf(a, 0) is { } relation ? a.Context.Catalog.IsVisible(relation) : null),
         Strict("pg_type_is_visible", "oid > bool", a => a.Context.Catalog.TypeOf(a.Whole(0)) is not { } type || a.Context.Catalog.IsVisible(type)),
-        Strict("pg_function_is_visible pg_collation_is_visible pg_opclass_is_visible pg_opfamily_is_visible", "oid > bool", _ => true),
+        Strict("pg_collation_is_visible pg_opclass_is_visible pg_opfamily_is_visible", "oid > bool", _ => true),
         Strict("pg_indexam_has_property", "oid text > bool", a => a.Text(1) == "can_order" ? a.Whole(0) == RelationTables.MethodOf("btree")
             : throw PgError.NotServed($"the property {a.Text(1)} of an index method")),
         Strict("obj_description", "oid name? > text", a => a.Context.Catalog.ObjectOf(a.Whole(0))?.Comment
+            ?? a.Context.Catalog.Routines.GetValueOrDefault(a.Whole(0))?.Comment
             ?? a.Context.Catalog.Schemas.Where(name => PgCatalog.OidOf(name) == a.Whole(0)).Select(a.Context.Catalog.CommentOf).FirstOrDefault()),
         Strict("col_description", "oid int4 > text", a =>
             RelationOf(a, 0)?.DeclaredColumns.Where(one => one.Number == a.Whole(1)).Select(one => one.Column.Comment).FirstOrDefault()),
@@ -64,10 +68,9 @@ internal static class PgCatalogFunctions
             a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Home.Database)).Sum(table => table.Bytes)),
         Strict("pg_size_pretty", "numeric > text", a => Pretty(a.Exact(0).ToDouble())),
 
-        // A node has no partitions, triggers, rules or functions of users, so there is nothing to describe.
+        // A node has no partitions, triggers or rules, so there is nothing to describe.
         Rows("pg_partition_ancestors", "regclass > regclass", _ => Array.Empty<object>()),
-        Strict("pg_get_partkeydef pg_get_triggerdef pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments "
-            + "pg_get_function_identity_arguments pg_get_functiondef pg_tablespace_location", "any ... > text", _ => null),
+        Strict("pg_get_partkeydef pg_get_triggerdef pg_get_statisticsobjdef_columns pg_tablespace_location", "any ... > text", _ => null),
     ];
 
     /// <summary>These give back the SQL that would declare something.</summary>

@@ -179,6 +179,7 @@ internal static class RelationTables
 
     private static IEnumerable<object?[]> Comments(PgCatalog catalog) =>
     [
+        .. catalog.Routines.Values.Select(one => Row(one.Oid, RoutineTables.ClassOid, 0, one.Comment)),
         .. catalog.Schemas.Select(schema => Row(OidOf(schema), Dependencies.Schemas, 0, catalog.CommentOf(schema))),
         .. catalog.Objects.Select(one => Row(
             one.Oid, Dependencies.ClassOf(one), 0, one is PgTable table && catalog.IsForDump ? DumpedOptions.Comment(table.Definition) : one.Comment)),

@@ -40,7 +40,6 @@ internal static class StandardTables
             select Row([.. NameOf(all, one), one.Type.ToString(), 8 * one.Type.Length, options[0], options[3], options[2], options[1], options[4]])),
         new("character_sets", "character_set_catalog:name character_set_schema:name character_set_name:name=UTF8", _ => [[]]),
         .. UserTypeTables.Standard,
-        new("routines", "specific_name:name routine_catalog:name routine_schema:name routine_name:name routine_type:varchar data_type:varchar"),
         new("triggers", "trigger_catalog:name trigger_schema:name trigger_name:name event_manipulation:varchar event_object_catalog:name "
             + "event_object_schema:name event_object_table:name action_statement:varchar action_orientation:varchar action_timing:varchar"),
     ];

@@ -9,7 +9,7 @@ internal static class SystemTables
     public const string Settings = "pg_settings";
 
 
-    public static IEnumerable<CatalogTable> All => [.. OfTypes, .. OfNode, .. Empty, .. OnlyDumped];
+    public static IEnumerable<CatalogTable> All => [.. OfTypes, .. OfNode, .. RoutineTables.All, .. Empty, .. OnlyDumped];
 
     private static CatalogTable[] OfTypes =>
     [
@@ -26,11 +26,6 @@ internal static class SystemTables
             from one in all.Catalog.ListedEnums
             from label in one.Declared.Labels.Index()
             select Row(OidOf($"{one.Oid}/{label.Item}"), one.Oid, label.Index + 1, label.Item)),
-        new("pg_proc", "*oid *proname:name pronamespace:oid=11 proowner:oid=10 prolang provariadic prokind:char=f prosecdef:bool proisstrict:bool=t "
-            + "proretset:bool provolatile:char=s proparallel:char=s *pronargs:int2 *prorettype proargtypes:oidvector proallargtypes:_oid "
-            + "proargmodes:_char proargnames:_text proargdefaults:text *prosrc:text proacl:_text",
-            _ => PgProcedure.All.Select(known => Row(known.Oid, known.Name, known.Arguments.Split(',').Length, known.Result, known.Name)))
-        { Oid = 1255 },
         new("pg_collation", "*oid *collname:name collnamespace:oid=11 collowner:oid=10 *collprovider:char collisdeterministic:bool=t "
             + "collencoding:int4=-1 *collcollate:text *collctype:text", _ =>
             from one in Collation.All
@@ -46,8 +41,9 @@ internal static class SystemTables
             all => all.Catalog.WholeDatabases.Select(name => Row(OidOf(name), name))),
         new("pg_tablespace", "oid:oid=1663 spcname:name=pg_default spcowner:oid=10 spcacl:_text spcoptions:_text", _ => [[]]),
         new("pg_roles", "*rolname:name *rolsuper:bool rolinherit:bool=t rolcreaterole:bool rolcreatedb:bool rolcanlogin:bool=t rolreplication:bool "
-            + "rolconnlimit:int4=-1 rolpassword:text rolvaliduntil:timestamptz rolbypassrls:bool rolconfig:_text oid:oid=10",
-            all => [[all.Settings.User, all.Catalog.Sight.SuperUser]]),
+            + "rolconnlimit:int4=-1 rolpassword:text rolvaliduntil:timestamptz rolbypassrls:bool rolconfig:_text *oid",
+            all => RoutineTables.OtherOwners(all.Catalog).Select(name => Row(name, null, RoutineTables.OidOfUser(name, all.Catalog)))
+                .Prepend([all.Settings.User, all.Catalog.Sight.SuperUser, UserOid])),
         new("pg_user", "*usename:name usesysid:oid=10 usecreatedb:bool *usesuper:bool userepl:bool usebypassrls:bool passwd:text valuntil:timestamptz",
             all => [[all.Settings.User, all.Catalog.Sight.SuperUser]]),
         new(Settings, "*name:text *setting:text unit:text category:text short_desc:text extra_desc:text context:text vartype:text source:text "
@@ -64,7 +60,6 @@ internal static class SystemTables
         new("pg_auth_members", "roleid member grantor admin_option:bool"),
         new("pg_shdescription", "objoid classoid description:text"),
         new("pg_event_trigger", "oid evtname:name evtevent:name evtowner evtfoid evtenabled:char evttags:_text"),
-        new("pg_language", "oid lanname:name lanowner lanispl:bool lanpltrusted:bool lanplcallfoid laninline lanvalidator lanacl:_text"),
         new("pg_extension", "oid extname:name extowner extnamespace extrelocatable:bool extversion:text extconfig:_oid extcondition:_text"),
         new("pg_foreign_table", "ftrelid ftserver ftoptions:_text"),
         new("pg_inherits", "inhrelid inhparent inhseqno:int4 inhdetachpending:bool"),

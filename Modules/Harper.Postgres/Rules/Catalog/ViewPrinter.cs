@@ -24,6 +24,7 @@ internal static class ViewPrinter
             where type is not null
             select (cast.At, cast.Last.End, catalog.NameOf(type, modifier: null));
         var (query, names) = (text.Replaced(relations.Concat(types)), view.Declared.Columns.Select(column => column.Name).ToList());
+        query = RoutinePrinter.WithNames(query, catalog);
         return rows.Columns.Select(column => column.Name).SequenceEqual(names) ? $" {query};"
             : $" SELECT * FROM ({query}) AS {PgNames.Quoted(view.Name)} {PgNames.Listed(names)};";
     }
