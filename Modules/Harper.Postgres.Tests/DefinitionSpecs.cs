@@ -23,7 +23,7 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("CREATE TABLE t (id int) PARTITION BY RANGE (id)", "PARTITION BY")]
     [InlineData("CREATE TABLE t (id int, EXCLUDE USING gist (id WITH =))", "EXCLUDE")]
     [InlineData("CREATE TYPE t AS (id int)", "CREATE TYPE other than")]
-    [InlineData("DO $$ DECLARE n int; BEGIN END $$", "DECLARE in a DO block")]
+    [InlineData("DO LANGUAGE plperl $$ $$", "the language plperl")]
     [InlineData("ALTER TABLE dog ADD size int", "a schema file or an operation")]
     [InlineData("DROP TABLE dog", "a schema file or an operation")]
     [InlineData("CREATE TABLE t (dog int REFERENCES dog)", "a schema file or an operation")]

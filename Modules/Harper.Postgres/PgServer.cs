@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
-using System.Text.RegularExpressions;
 using Akka.Actor;
 using Harper.Actors.Node;
 using Harper.Actors.Operations;
-using Harper.Core.Keys;
 using Harper.Core.Memory;
 using Harper.Core.Metrics;
 using Harper.Core.Operations;
@@ -79,18 +77,16 @@ internal sealed partial class PgServer : ILocalSessions
     {
         var error = failure switch
         {
-            OperationError known => known,
             PgFarewell farewell => farewell.Reason,
             OperationCanceledException => PgError.Of("57014", "canceling statement due to user request or statement timeout"),
-            OverflowException => PgError.Of("22003", "value out of range"),
-            FormatException or KeyFormatException => PgError.BadArgument(failure.Message),
-            RegexMatchTimeoutException => PgError.Of("2201B", "the pattern took too long for one value: make it simpler"),
             OutOfMemoryException => MemoryBudget.Short(),
-            _ => null,
+            _ => PgDiagnostics.Translate(failure),
         };
         if (error is null) LogFailed(Parts.Log, failure);
         error ??= new OperationError(500, "The node could not do this: see its log");
-        _errors.AddOrUpdate(PgError.StateOf(error), 1, static (_, count) => count + 1);
+
+        // RAISE can invent any number of SQLSTATEs.
+        _errors.AddOrUpdate(error.Diagnostics is { IsRaised: true } ? PlConditions.Raised : PgError.StateOf(error), 1, static (_, count) => count + 1);
         return error;
     }
 

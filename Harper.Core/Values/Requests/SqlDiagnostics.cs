@@ -21,4 +21,9 @@ internal sealed record SqlDiagnostics
     public string? DataType { get; init; }
 
     public string? Constraint { get; init; }
+
+    /// <summary>A user's RAISE has chosen the SQLSTATE.</summary>
+    public bool IsRaised { get; init; }
+
+    public int Length => ((string?[])[Detail, Hint, Context, Schema, Table, Column, DataType, Constraint]).Sum(text => text?.Length ?? 0);
 }

@@ -41,6 +41,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     {
         try
         {
+            session.Channel = channel;
             session.RunNestedUtility = _execution.RunNestedAsync;
             channel.Ending = _ending.Token;
             session.Notifications.Wake = () => Task.Run(channel.Wake);
@@ -169,6 +170,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         foreach (var name in ReferenceEquals(_reported, _transaction.Settings) ? [] : PgSettings.Reported)
             if (_transaction.Settings[name] != _reported?[name]) _replies.Parameter(name, _transaction.Settings[name]);
         (_reported, _isReady, _text) = (_transaction.Settings, true, "");
+        session.IsInImplicitBlock = false;
         session.Release();
         if (!_transaction.IsInBlock) await _transaction.DiscardStagesAsync().ConfigureAwait(false);
         await _transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
@@ -212,6 +214,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     private async ValueTask ParseAndRunAsync(string text)
     {
         var statements = Parse(text);
+        session.IsInImplicitBlock = statements.Count > 1;
         if (statements is [PgStatement.Command or PgStatement.Set]) _statements.Add(text, statements[0]);
         foreach (var (place, statement) in statements.Index())
         {

@@ -72,8 +72,8 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
                     .ConfigureAwait(false);
             case LockTables tables:
                 return await session.WatchAsync(portal, () => PgTableLocking.RunAsync(session, tables, isLast, portal.Cancelling.Token)).ConfigureAwait(false);
-            case PgBlock block:
-                return await session.WatchAsync(portal, () => RunBlockAsync(block, portal.Cancelling)).ConfigureAwait(false);
+            case DoStatement block:
+                return await session.WatchAsync(portal, () => PlPgSqlLanguage.RunBlockAsync(block, session, portal.Cancelling.Token)).ConfigureAwait(false);
             default:
                 return await session.WatchAsync(portal, () => new ValueTask<string>(DefineAsync(portal, isLast))).ConfigureAwait(false);
         }
@@ -97,19 +97,6 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         }
 
         return "CHECKPOINT";
-    }
-
-    private async ValueTask<string> RunBlockAsync(PgBlock block, CancellationTokenSource cancelling)
-    {
-        await new PgBlockRun(session, DefineWithinAsync, cancelling.Token).RunAsync(block).ConfigureAwait(false);
-        return "DO";
-
-        async Task DefineWithinAsync(PgDefinition definition)
-        {
-            await AdmitAsync(definition).ConfigureAwait(false);
-            var portal = new PgPortal(new PgPrepared(definition, [], null), _ => [], []) { Cancelling = cancelling };
-            await DefineAsync(portal, isLast: false).ConfigureAwait(false);
-        }
     }
 
     private ValueTask AdmitAsync(PgStatement statement)

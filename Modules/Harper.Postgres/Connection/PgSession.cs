@@ -40,6 +40,14 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public StatementRunner Runner => field ??= new(this);
 
+    public PlSessionState PlPgSql => field ??= new(this);
+
+    /// <summary>The running statement is one of several in a simple query, which are one transaction.</summary>
+    public bool IsInImplicitBlock { get; set; }
+
+    /// <summary>Carries the notices of routines.</summary>
+    public PgChannel? Channel { get; set; }
+
     public RoutineRunner Routines => field ??= new(this);
 
     /// <summary>Runs a nested statement that is neither a query nor a write, and returns its tag.</summary>

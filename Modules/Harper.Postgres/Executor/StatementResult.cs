@@ -8,7 +8,6 @@ namespace Harper.Actors.Postgres;
 internal sealed class StatementResult(PgSession session, PgPrepared prepared) : IAsyncDisposable
 {
     private SqlHost? _catalogHost;
-    private int _taken;
 
     /// <summary>Null for a SELECT, whose tag counts the rows that were sent.</summary>
     public string? Tag { get; set; }
@@ -33,13 +32,16 @@ internal sealed class StatementResult(PgSession session, PgPrepared prepared) : 
 
     public IAsyncEnumerator<object?[]>? Streamed { get; set; }
 
+    /// <summary>How many of the buffered rows have been passed.</summary>
+    public int Position { get; set; }
+
     public bool IsOpen { get; private set; } = true;
 
     /// <summary>Returns null after the last row. A row is valid until the next call.</summary>
     public ValueTask<object?[]?> NextAsync()
     {
         if (Streamed is not null) return NextAsync(Streamed);
-        if (Lookup is not { } lookup) return new(_taken < Buffered.Length ? Buffered[_taken++] : null);
+        if (Lookup is not { } lookup) return new(Position < Buffered.Length ? Buffered[Position++] : null);
         Lookup = null;
         return NextAsync(lookup);
     }

@@ -18,6 +18,7 @@ internal sealed class RoutineLanguages : IRoutineLanguages
     public static IRoutineLanguage Of(RoutineDeclaration routine) => routine.Language switch
     {
         "sql" => SqlLanguage.Instance,
+        "plpgsql" => PlPgSqlLanguage.Instance,
         _ => throw PgError.NotServed($"the language {routine.Language}", "use sql or plpgsql"),
     };
 

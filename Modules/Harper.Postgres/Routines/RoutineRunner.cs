@@ -94,10 +94,10 @@ internal sealed class RoutineRunner(PgSession session)
     }
 
     /// <summary>Sends a notice once no retry can repeat it. A flood of notices is sent at once.</summary>
-    public void Notify(Action send)
+    public void Notify(Action send, bool isLarge = false)
     {
         _heldNotices.Add(send);
-        if (!MayBeRetried || _heldNotices.Count >= MaxHeldNotices) SendNotices();
+        if (!MayBeRetried || isLarge || _heldNotices.Count >= MaxHeldNotices) SendNotices();
     }
 
     public void HoldNotices() => _attempts.Push(_heldNotices.Count);

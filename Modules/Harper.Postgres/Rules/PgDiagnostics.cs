@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 
 namespace Harper.Core.Sql.Postgres;
@@ -19,6 +21,16 @@ internal static class PgDiagnostics
             Constraint = violation.Constraint,
         };
     }
+
+    /// <summary>Returns null for a failure that is not an error of the statement.</summary>
+    public static OperationError? Translate(Exception failure) => failure switch
+    {
+        OperationError known => known,
+        OverflowException => PgError.Of("22003", "value out of range"),
+        FormatException or KeyFormatException => PgError.BadArgument(failure.Message),
+        RegexMatchTimeoutException => PgError.Of("2201B", "the pattern took too long for one value: make it simpler"),
+        _ => null,
+    };
 
     public static OperationError Error(string state, string message, SqlDiagnostics fields) =>
         new(400, message) { Sql = (state, null), Diagnostics = fields };

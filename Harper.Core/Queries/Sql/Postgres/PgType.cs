@@ -39,6 +39,7 @@ internal sealed class PgType
     public static readonly PgType Bit = Add(1560, 1561, "bit", null, -1, 'V', PgForm.Text);
     public static readonly PgType JsonPath = Add(4072, 4073, "jsonpath", null, -1, 'U', PgForm.Text);
     public static readonly PgType Numeric = Add(TypeFamily.Numeric);
+    public static readonly PgType Refcursor = Add(1790, 2201, "refcursor", null, -1, 'U', PgForm.Text);
     public static readonly PgType Regprocedure = Add(2202, 2207, "regprocedure", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Regclass = Add(2205, 2210, "regclass", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Regtype = Add(2206, 2211, "regtype", null, 4, 'N', PgForm.Whole);
@@ -49,6 +50,9 @@ internal sealed class PgType
     public static readonly PgType Regnamespace = Add(4089, 4090, "regnamespace", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Int2Vector = Listed(new(22, "int2vector", null, -1, 'A', PgForm.List) { Element = Int2, First = 0 });
     public static readonly PgType OidVector = Listed(new(30, "oidvector", null, -1, 'A', PgForm.List) { Element = ObjectId, First = 0 });
+
+    /// <summary>The type of TG_ARGV: a text array whose first subscript is 0.</summary>
+    public static readonly PgType TriggerArguments = new(Text.Array.Oid, "tg_argv", "text[]", -1, 'A', PgForm.List) { Element = Text, First = 0 };
 
     /// <summary>Includes the registered types that have no field above. User-defined types have no entry.</summary>
     private static readonly PgType?[] ByFamily = System.Array.ConvertAll(Enum.GetValues<TypeFamily>(), family =>

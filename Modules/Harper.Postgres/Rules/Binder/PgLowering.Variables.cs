@@ -4,6 +4,9 @@ internal sealed partial class PgLowering
 {
     private PgStatement? _source;
 
+    /// <summary>The parameters are the row that a formula gets, so no value is assumed or folded.</summary>
+    public bool ParametersAreFields { get; init; }
+
     public VariableLowering Variables { get => field ??= new(DescribeWith); private init; }
 
     private void DescribeWith(VariableLowering variables)

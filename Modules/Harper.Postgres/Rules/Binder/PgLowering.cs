@@ -157,6 +157,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     public Typed Parameter(int at, int number)
     {
         if (number > types.Length) throw PgError.Of("42P02", $"there is no parameter ${number}", at);
+        if (ParametersAreFields) return new(new Field(at, 0, number - 1, $"${number}", null), types[number - 1]);
         Expression value = values is null ? new Call(at, $"${number}", [])
             : Placeholders is null ? new Literal(at, values[number - 1]) : new Placeholder(at, Placeholders.Parameter(number));
         return new(value, types[number - 1]) { Parameter = number };

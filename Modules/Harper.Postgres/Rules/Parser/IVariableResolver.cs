@@ -9,6 +9,7 @@ internal interface IVariableResolver
     VariableConflict Conflict { get; }
 
     /// <summary>Returns a parameter, or null if the name is no variable. Where columns win, it may also return a field of a parameter.</summary>
+    /// <remarks>Returning a <see cref="PgTerm.Named"/> lets columns win for this name alone.</remarks>
     /// <param name="isRow">The name is followed by <c>.*</c>.</param>
     PgTerm? Find(int at, PgName[] path, bool isRow);
 

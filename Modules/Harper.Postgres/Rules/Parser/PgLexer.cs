@@ -46,7 +46,7 @@ internal sealed partial class PgLexer(string text)
             ('"', _) => (TokenKind.QuotedName, Quoted(0, escapes: false)),
             ('$', >= '0' and <= '9') => (TokenKind.Symbol, Parameter()),
             ('$', _) => (TokenKind.Text, InDollars()),
-            (':', ':' or '=') => (TokenKind.Symbol, While(2, _ => false)),
+            (':', ':' or '=') or ('.', '.') => (TokenKind.Symbol, While(2, _ => false)),
             ('.', >= '0' and <= '9') => (TokenKind.Number, Number()),
             var (first, _) when char.IsAsciiDigit(first) => (TokenKind.Number, Number()),
             var (first, _) when IsOfWord(first) => (TokenKind.Word, PgNames.Folded(While(1, letter => IsOfWord(letter) || letter == '$'))),
@@ -134,7 +134,7 @@ internal sealed partial class PgLexer(string text)
     private string Number()
     {
         var digits = While(0, char.IsAsciiDigit);
-        if (Peek() == '.') digits += While(1, char.IsAsciiDigit);
+        if (Peek() == '.' && Peek(1) != '.') digits += While(1, char.IsAsciiDigit);
         if (Peek() is 'e' or 'E' && char.IsAsciiDigit(Peek(Peek(1) is '+' or '-' ? 2 : 1))) digits += While(2, char.IsAsciiDigit);
         return IsOfWord(Peek()) ? throw PgError.Syntax("trailing junk after numeric literal", _at) : digits;
     }

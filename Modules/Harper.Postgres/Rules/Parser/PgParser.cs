@@ -45,7 +45,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
 
     private PgStatement Statement() => Whole(() => tokens.TakeAny("explain", "copy", "declare", "prepare", "execute", "do") switch
     {
-        "do" => PgBlockParser.Parse(tokens),
+        "do" => DoStatement.Parse(tokens),
         "explain" => Explained(),
         "copy" => Copy(),
         "declare" => Cursor(tokens.Name().Value),

@@ -214,6 +214,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
     private PgTerm? Variable(int at, PgName[] path, bool isRow)
     {
         if (tokens.Variables?.Find(at, path, isRow) is not { } variable) return null;
+        if (variable is Named) return variable;
         return tokens.Variables.Conflict == VariableConflict.UseColumn ? new Named(at, path) { Variable = variable }
             : (Parameter)variable with { Path = path, HidesColumns = tokens.Variables.Conflict == VariableConflict.UseVariable };
     }

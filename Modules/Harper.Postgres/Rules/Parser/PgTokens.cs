@@ -20,9 +20,6 @@ internal sealed class PgTokens
         while (_all[^1].Kind != TokenKind.End);
     }
 
-    /// <summary>For tokens that were cut from a longer text. The last one must be the end.</summary>
-    public PgTokens(string text, List<SqlToken> tokens) => (_text, _all) = (text, tokens);
-
     /// <summary>Null outside of functions, and in their utility statements.</summary>
     public IVariableResolver? Variables { get; set; }
 
@@ -145,6 +142,7 @@ internal sealed class PgTokens
     public T Nested<T>(Func<T> parse)
     {
         if (++_depth > MaxDepth) throw PgError.TooComplex($"it may be nested at most {MaxDepth} deep");
+        Nesting.StatementState.CheckStack();
         var parsed = parse();
         _depth--;
         return parsed;

@@ -16,7 +16,7 @@ internal static class PgColumnTypes
     private static readonly FrozenSet<string> NotServed = (
         "bit varbit box circle line lseg path point polygon cidr macaddr macaddr8 money timetz tsquery tsvector xml jsonpath pg_lsn xid xid8 cid tid "
         + "int4range int8range numrange daterange tsrange tstzrange int4multirange int8multirange nummultirange datemultirange tsmultirange tstzmultirange "
-        + "regconfig regdictionary regoper regoperator regrole regcollation aclitem refcursor citext hstore ltree vector geometry geography")
+        + "regconfig regdictionary regoper regoperator regrole regcollation aclitem citext hstore ltree vector geometry geography")
         .Split(' ').ToFrozenSet();
 
     /// <summary>The type of a column that is declared so.</summary>

@@ -15,6 +15,7 @@ internal sealed class ArrayCodec : PgCodec
     public override string Format(object value, PgType type, PgContext context)
     {
         var items = (object?[])value;
+        if (type == PgType.TriggerArguments) return $"[0:{((object?[])value).Length - 1}]={Format(value, PgType.Text.Array, context)}";
         if (type.First == 0) return string.Join(' ', items);
         var texts = items.Select(item => item is null ? "NULL" : AsElement(PgText.Of(item, type.Element!, context)));
         return $"{{{PgText.Join(",", texts)}}}";

@@ -1,0 +1,119 @@
+using System.Text.RegularExpressions;
+using Harper.Core.Sql.Postgres;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>Compares PL/pgSQL with a real PostgreSQL, and checks its limits.</summary>
+[Slow]
+[StartsProcesses]
+public sealed partial class PlPgSqlSpecs(Kennel kennel) : IClassFixture<Kennel>
+{
+    public static TheoryData<string> Scripts => [.. PlScripts.Names];
+
+    [Theory]
+    [MemberData(nameof(Scripts))]
+    public Task A_script_should_give_the_same_results_notices_and_errors(string script) => CompareAsync(script, PlScripts.StatementsOf(script));
+
+    [Fact]
+    public Task Generated_functions_should_give_the_same_results()
+    {
+        var functions = Enumerable.Range(0, LongRun.Scale(100, 3000)).SelectMany(Statements);
+        return CompareAsync("generated", functions.Prepend("CREATE TABLE cell (k int PRIMARY KEY, v int CHECK (v < 6))"));
+
+        static string[] Statements(int seed) =>
+        [
+            $"CREATE OR REPLACE FUNCTION f(n int) RETURNS text {(seed % 3 == 0 ? "IMMUTABLE" : "")} LANGUAGE plpgsql"
+                + $" AS $$ {new PlGenerator(seed, usesTable: seed % 3 != 0).Body()} $$",
+            $"SELECT f(g) AS seed_{seed} FROM generate_series(0, 3) g; TABLE cell ORDER BY k; DELETE FROM cell WHERE k <> 1",
+        ];
+    }
+
+    [Theory]
+    [InlineData("DECLARE t text := 'x'; BEGIN LOOP t := t || t; END LOOP; END", "54000")]
+    [InlineData("DECLARE t text := repeat('x', 5000000); r record := ROW(t); BEGIN LOOP r := ROW(r, r); END LOOP; END", "54000")]
+    [InlineData("DECLARE r record := ROW(1); BEGIN LOOP r := ROW(r); END LOOP; END", "22000")]
+    [InlineData("DECLARE a int[] := '{1}'; BEGIN a[2000000000] := 1; END", "54000")]
+    [InlineData("BEGIN RAISE NOTICE '%', repeat('x', 2000000); END", "54000")]
+    [InlineData("BEGIN EXECUTE repeat(' ', 5000000); END", "54000")]
+    [InlineData("DECLARE c refcursor; BEGIN LOOP c := NULL; OPEN c FOR SELECT 1; END LOOP; END", "54000")]
+    [InlineData("BEGIN SET LOCAL app.q = 'DO $q$ BEGIN EXECUTE current_setting(''app.q''); END $q$'; EXECUTE current_setting('app.q'); END", "54001")]
+    [InlineData("BEGIN CREATE FUNCTION deep() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN deep(); END'; PERFORM deep(); END", "54001")]
+    [InlineData("BEGIN PERFORM FROM dog TABLESAMPLE system (1); EXCEPTION WHEN others THEN NULL; END", "0A000")]
+    public async Task A_block_that_exceeds_a_limit_should_fail_and_leave_the_session_usable(string body, string state)
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        Assert.True(await probe.AskAsync($"DO $$ {body} $$") == $"error {state}; ready I", probe.Complaint);
+        Assert.Equal("DO; ready I", await probe.AskAsync("DO $$ DECLARE t text := repeat('x', 1000000); BEGIN END $$"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("BEGIN LOOP END LOOP; EXCEPTION WHEN others OR query_canceled THEN NULL; END;")]
+    [InlineData("RAISE NOTICE 'again';")]
+    [InlineData("PERFORM FROM dog; COMMIT;")]
+    public async Task An_endless_loop_should_end_at_the_statement_timeout(string body)
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        await probe.AskAsync("SET statement_timeout = 100");
+        Assert.Equal("error 57014; ready I", await probe.AskAsync($"DO $$ BEGIN LOOP {body} END LOOP; END $$"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_endless_loop_should_end_when_its_client_cancels_or_disconnects(bool disconnects)
+    {
+        const string Locks = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'";
+        using PgProbe looping = await PgProbe.LogInAsync(kennel.Node.Address), other = await PgProbe.LogInAsync(kennel.Node.Address);
+        var answer = looping.AskAsync("DO $$ BEGIN PERFORM pg_advisory_xact_lock(54); LOOP PERFORM FROM dog; END LOOP; END $$");
+        await Wait.UntilAsync(async () => await other.RowsAsync(Locks) == "1", "the loop has begun");
+        if (disconnects) looping.Dispose();
+        else await PgProbe.CancelAsync(kennel.Node.Address, looping.Key);
+        Assert.Equal(disconnects ? "closed" : "error 57014; ready I", await answer);
+        await Wait.UntilAsync(async () => await other.RowsAsync(Locks) == "0", "the loop has ended");
+    }
+
+    [Fact]
+    public async Task A_damaged_body_that_still_parses_should_cause_no_internal_error()
+    {
+        using var first = await PgProbe.LogInAsync(kennel.Node.Address);
+        await first.AskAsync("CREATE DATABASE damaged");
+        using var probe = await PgProbe.LogInToAsync(kennel.Node.Address, "damaged");
+        foreach (var sql in PlScripts.StatementsOf("blocks").Take(2)) await probe.AskAsync(sql);
+        var bodies = PlParserFuzzSpecs.DamagedBodies().Where(body => Record.Exception(() => PlRoutine.Of(PlRoutine.Inline(body))) is null);
+        foreach (var body in bodies.Take(LongRun.Scale(300, 20_000)))
+        {
+            var answer = await probe.AskAsync($"ROLLBACK; BEGIN; SET LOCAL statement_timeout = 200; DO $body${body}$body$");
+            Assert.False(answer.Contains("XX000") || answer.Contains("closed"), $"{body}\n{kennel.Node.Output}");
+        }
+    }
+
+    /// <summary>The errors that users raise are compared with all their fields, and others by their SQLSTATE.</summary>
+    private static async Task<string> AnswerAsync(PgProbe probe, string sql)
+    {
+        var answer = await probe.AskAsync(sql);
+        var isRaised = answer.Contains("error P0") && !answer.Contains("error P0003");
+        var messages = isRaised ? probe.Notices.Append(probe.Complaint) : probe.Notices;
+        return string.Join("\n    ", messages.Select(message => SourceFields().Replace(message, "").TrimEnd()).Prepend(answer));
+    }
+
+    [GeneratedRegex(@" F\w+\.c L\d+ R\w+")]
+    private static partial Regex SourceFields();
+
+    private async Task CompareAsync(string name, IEnumerable<string> statements)
+    {
+        var pair = await DatabasePair.CreateAsync(kennel, name);
+        using PgProbe real = await PgProbe.LogInToAsync(pair.Real, name), ours = await PgProbe.LogInToAsync(pair.Ours, name);
+        List<string> differences = [];
+        foreach (var sql in statements)
+        {
+            var (expected, actual) = (await AnswerAsync(real, sql), await AnswerAsync(ours, sql));
+            if (expected != actual) differences.Add($"{sql}\n  {expected}\n  {actual} {(actual.Contains("error ") ? ours.Complaint : "")}");
+            if (name == "generated") Assert.DoesNotContain("error ", expected, StringComparison.Ordinal);
+        }
+
+        Assert.True(differences.Count == 0, string.Join('\n', differences.Take(20)));
+    }
+}
