@@ -18,7 +18,7 @@ public sealed partial class SourceShapeSpecs
         ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "DotNext.Net.Cluster", "Hyperion"],
         ["Modules/Harper.Bucket"] = [],
         ["Modules/Harper.Mqtt"] = ["MQTTnet"],
-        ["Modules/Harper.Postgres"] = ["NodaTime"],
+        ["Modules/Harper.Postgres"] = ["Lucene.Net.Analysis.Common", "NodaTime"],
     };
 
     [Fact]

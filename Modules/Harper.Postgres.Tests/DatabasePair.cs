@@ -11,12 +11,13 @@ internal sealed partial record DatabasePair(string Name, string Ours, string Rea
 {
     public static readonly string Tools = Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "Tools");
 
-    public static async Task<DatabasePair> CreateAsync(Kennel kennel, string name)
+    /// <param name="knowsUnicode">PostgreSQL classifies characters as a node does, rather than by the C locale.</param>
+    public static async Task<DatabasePair> CreateAsync(Kennel kennel, string name, bool knowsUnicode = false)
     {
         var pair = new DatabasePair(name, kennel.Node.Address, await kennel.PostgresAsync());
         using PgProbe ours = await PgProbe.LogInAsync(pair.Ours), real = await PgProbe.LogInAsync(pair.Real);
-        foreach (var probe in (PgProbe[])[ours, real])
-            Assert.True(await probe.AskAsync($"CREATE DATABASE {name}") == "CREATE DATABASE; ready I", probe.Complaint);
+        foreach (var (probe, options) in new[] { (ours, ""), (real, knowsUnicode ? " TEMPLATE template0 LC_CTYPE 'C.UTF-8'" : "") })
+            Assert.True(await probe.AskAsync($"CREATE DATABASE {name}{options}") == "CREATE DATABASE; ready I", probe.Complaint);
         Assert.Equal("ALTER ROLE; ready I", await real.AskAsync($"ALTER ROLE admin IN DATABASE {name} SET search_path = public"));
         return pair;
     }
@@ -32,6 +33,21 @@ internal sealed partial record DatabasePair(string Name, string Ours, string Rea
 
     /// <summary>What a client of this database prints. Settings such as <c>NAME=value</c> may stand before the program.</summary>
     public Task<string> RunAsync(string host, params string[] command) => Kennel.RunAsync(host, "env", [$"PGDATABASE={Name}", .. command]);
+
+    /// <summary>A new pair, in which each side has restored the dump of the other.</summary>
+    public async Task<DatabasePair> SwappedByDumpAsync(Kennel kennel)
+    {
+        var copy = await CreateAsync(kennel, Name + "_restored");
+        using var folder = new TemporaryFolder();
+        foreach (var (from, to) in new[] { (Ours, Real), (Real, Ours) })
+        {
+            Assert.Equal("", await RunAsync(from, "pg_dump", "--no-owner", "--no-privileges", "-f", folder.Below(from)));
+            var output = await copy.LoadAsync(to, folder.Below(from), "-q");
+            Assert.False(output.Contains("error", StringComparison.OrdinalIgnoreCase), output);
+        }
+
+        return copy;
+    }
 
     /// <summary>Runs a file with psql, which stops at the first error.</summary>
     public Task<string> LoadAsync(string host, string file, params string[] options) =>

@@ -42,10 +42,10 @@ internal sealed class PgProbe(Socket socket) : IDisposable
         return probe;
     }
 
-    public static async Task<PgProbe> LogInToAsync(string host, string database)
+    public static async Task<PgProbe> LogInToAsync(string host, string database, string user = "admin")
     {
         var probe = await ConnectAsync(host);
-        Assert.Equal("ready I", await probe.SendAsync(Greeting("admin", database), Message('p', SecuredNode.Password)));
+        Assert.Equal("ready I", await probe.SendAsync(Greeting(user, database), Message('p', SecuredNode.Password)));
         return probe;
     }
 

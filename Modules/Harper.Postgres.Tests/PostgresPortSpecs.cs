@@ -567,7 +567,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("DELETE FROM dog WHERE xmin = 1", "system column xmin")]
     [InlineData("SELECT * FROM dog FOR UPDATE", "FOR UPDATE")]
     [InlineData("SELECT age FROM dog GROUP BY ROLLUP (age)", "ROLLUP")]
-    [InlineData("SELECT to_tsvector(name) FROM dog", "to_tsvector")]
+    [InlineData("SELECT ts_debug(name) FROM dog", "ts_debug")]
     [InlineData("SELECT '::1'::cidr", "cidr")]
     [InlineData("SELECT 'NaN'::float8", "NaN")]
     [InlineData("SELECT regexp_match('ab', '(a*){1,1}?(.*)')", "greediness")]

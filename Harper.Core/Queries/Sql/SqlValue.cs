@@ -71,6 +71,7 @@ internal static class SqlValue
         if (depth > ValueReader.MaxDepth) throw TooDeep();
         if (value is null or double) return value is null ? 8 : 32;
         if (value is string text) return 32 + 2L * text.Length;
+        if (value is Postgres.PgRankedText ranked) return 32 + Size(ranked.ToString());
         var size = value switch { SqlOpaque opaque => 56L + opaque.Encoded.Length, SqlObject => 160, _ => 32 };
         if (value is object?[] list)
             foreach (var item in list) size += Size(item, depth + 1);

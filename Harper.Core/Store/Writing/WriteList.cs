@@ -130,7 +130,15 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
 
             // A SQL session applies the policy to its write intents, and no client can name their tables.
             if (Schema.HiddenTables.HoldsIntents(Schema.SchemaRow.SubjectOf(this[at].Table, this[at].Key))) continue;
-            var rights = catalog.Find(last = this[at].Table) is { } table ? rules.On(catalog, table) : RowRights.None;
+
+            // An owner's transaction may have lifted FORCE for some statements, and its session has checked each of them.
+            if (this[at].Table == Schema.HiddenTables.Schema && rules.OnUnknownTable(catalog) is null)
+            {
+                Rights = null;
+                break;
+            }
+
+            var rights = catalog.Find(last = this[at].Table) is { } table ? rules.On(catalog, table) : rules.OnUnknownTable(catalog);
             if (rights is not null) (Rights ??= [])[last] = rights;
         }
         return this;

@@ -18,7 +18,7 @@ internal sealed class TypedIndex(TableDeclaration table, IndexDeclaration declar
     /// <summary>It holds the rows that the index of a single column leaves out: those in which the column is null.</summary>
     public bool IsOfNulls { get; private init; }
 
-    public bool IsInverted => declaration.Method == "gin";
+    public bool IsInverted => declaration.Method is "gin" or "gist";
 
     /// <summary>The columns on which its entries depend.</summary>
     public ImmutableArray<string> Columns { get; } = [.. (declaration with { Included = [] }).Reads.Distinct()];

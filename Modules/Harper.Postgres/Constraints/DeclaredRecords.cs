@@ -22,6 +22,7 @@ internal sealed class DeclaredRecords
     private readonly TableDefinition _table;
     private readonly TableDeclaration _declared;
     private readonly int _form;
+    private readonly RowRights? _policies;
     private readonly RecordBuffer _buffer = new(128);
     private (Shape Shape, bool IsPlain)? _inserted;
     private Shape? _changed;
@@ -30,6 +31,7 @@ internal sealed class DeclaredRecords
     {
         (_plan, _constraints, _caller, _table, _declared) = (plan, constraints, caller, plan.Table.Definition, plan.Table.Definition.Declaration!);
         _form = _declared.FormWithDefaults();
+        _policies = caller.Rules?.UnderPolicies(plan.Table.Database, _table);
         plan.Defaults = column => SqlCodec.Decode(constraints.Judge.DefaultOf(_declared, column).Span);
     }
 
@@ -55,7 +57,9 @@ internal sealed class DeclaredRecords
         }
 
         var row = new EncodedRecord(shape, _buffer.Written.ToArray());
-        return Insertion(isPlain ? row : _constraints.Completed(_declared, row)) with { HasRandomKey = isHidden };
+        if (!isPlain) row = _constraints.Completed(_declared, row);
+        _policies?.Check(_plan.Table, null, row, isRead: _plan.Returning is not null || _plan.Change is not null);
+        return Insertion(row) with { HasRandomKey = isHidden };
     }
 
     public LocalWrite Insertion(EncodedRecord row) => Write(KeyOf(row), WriteMode.Insert, row, WriteCondition.New);
@@ -68,6 +72,7 @@ internal sealed class DeclaredRecords
         if (columns is []) return (new RowChange(_table, key, before, null), Write(key, WriteMode.Delete, EncodedRecord.Empty, condition));
         var patch = judge.WithGenerated(_declared, before, PatchOf(columns, values));
         var after = RecordBuilder.Overlay(before, patch, judge.Shapes);
+        _policies?.Check(_plan.Table, before, after);
         judge.CheckRow(_declared, after);
         if (KeyOf(after) is var moved && moved == key) return (new RowChange(_table, key, before, after), Write(key, WriteMode.Update, patch, condition));
         RefuseMove(_plan.Table, _caller);

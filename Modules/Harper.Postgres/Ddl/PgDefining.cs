@@ -41,6 +41,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         if (_statement is Maintain maintain) return await MaintainAsync(maintain).ConfigureAwait(false);
         if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", $"cannot execute {_statement.Tag} in a read-only transaction");
         if (await OpenDatabaseAsync().ConfigureAwait(false) is not { } database) return _statement.Tag;
+        PolicyEdits.CheckRoles(_statement, id => session.Parts.Roles().Any(role => role.Allows.Id == id));
         if (_statement is CreateIndex index && isLast && !_transaction.IsInBlock && !_transaction.Pending.HasChanges)
         {
             await new PgIndexCreation(session, this, database, index).RunAsync(_cancellation).ConfigureAwait(false);

@@ -61,6 +61,7 @@ internal sealed record PgSettings(string User, string Database)
         ["lock_timeout"] = ("0", null),
         [ReplicationRole] = ("origin", null),
         ["row_security"] = ("on", null),
+        [TextSearch.SearchConfiguration.Setting] = ("pg_catalog.english", null),
         ["lc_monetary"] = ("C", []),
         ["lc_numeric"] = ("C", []),
         ["lc_time"] = ("C", []),

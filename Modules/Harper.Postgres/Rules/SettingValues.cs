@@ -13,6 +13,7 @@ internal static class SettingValues
     {
         "datestyle" => DateStyle(value, current[name]),
         "client_min_messages" => MessageLevel(value),
+        TextSearch.SearchConfiguration.Setting => $"{PgCatalog.Own}.{TextSearch.SearchConfiguration.Named(value, "22023").Name}",
         "timezone" when double.TryParse(value, CultureInfo.InvariantCulture, out var hours) && Math.Abs(hours) < 16 =>
             PgZone.NameOf(new PgInterval(0, 0, (long)(hours * 3600) * TimeUnits.Second)),
         "harper.read" => ReadMode(value.ToLowerInvariant()),

@@ -79,6 +79,7 @@ internal sealed class DdlAudit(PgSession session)
         PgAlteration.AddColumn add => $" add_column={add.Name}",
         PgAlteration.DropColumn drop => $" drop_column={drop.Column}",
         PgAlteration.RenameColumn rename => $" rename_column={rename.Column} to={rename.To}",
+        PolicyStep policy => policy.AuditDetail(),
         PgAlteration.SetType change => $" alter_column={change.Column}",
         PgAlteration.SetDefault change => $" alter_column={change.Column}",
         PgAlteration.SetRequired change => $" alter_column={change.Column}",

@@ -156,6 +156,7 @@ internal sealed class TriggerCalls(PgSession session)
             TableName = target.Name,
             Old = (object?[]?)old?.Clone(),
             New = (object?[]?)row?.Clone(),
+            AssignedColumns = operation.Assigned,
         };
         using var level = Enter(tables, _inUse.Count);
         using var host = session.HostOf(trigger.Name, cancellation);

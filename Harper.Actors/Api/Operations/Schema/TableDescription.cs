@@ -69,7 +69,7 @@ internal static class TableDescription
             json.WritePropertyName("residency");
             json.WriteRawValue(residency.Rule.Json);
         }
-        if (sight.SuperUser && TableRule.DeclaredIn(table.NestedTypes) is { } rule)
+        if (sight.SuperUser && RuleBinding.FileRuleOf(table) is { } rule)
         {
             json.WritePropertyName(TableRule.Field);
             rule.Json.WriteTo(json);

@@ -19,4 +19,11 @@ internal sealed record BoundIndex(TypedIndex Source, IndexColumn[] Columns, Expr
     /// <summary>An entry of an inverted index has one value: the number of the column, and the extracted key.</summary>
     public static byte[] InvertedKey(int column, byte[] key) =>
         new ByteBuilder(key.Length + 8).Byte((byte)(column + 1)).Terminated(key).Written.ToArray();
+
+    public static (byte[] Start, byte[] End) InvertedRange(int column, SoughtKey key)
+    {
+        // A prefix leaves out the terminator.
+        var start = InvertedKey(column, key.Bytes)[..^(key.IsPrefix ? sizeof(ushort) : 0)];
+        return (start, StoreKeys.After(start));
+    }
 }

@@ -12,7 +12,7 @@ internal sealed class ExpressionMatcher(Formulas formulas)
     /// <summary>The operator that gives the same result with its operands swapped; null if there is none.</summary>
     public static string? CommutatorOf(string operation) => operation switch
     {
-        "=" or "<>" or "&&" or "@@" => operation,
+        "=" or "<>" or "&&" or "@@" or "@@@" => operation,
         "<" or "<=" => operation.Replace('<', '>'),
         ">" or ">=" => operation.Replace('>', '<'),
         "@>" => "<@",

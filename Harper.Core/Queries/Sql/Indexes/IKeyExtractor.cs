@@ -11,5 +11,11 @@ internal interface IKeyExtractor
     bool Supports(string operation);
 
     /// <summary>For <c>value operation operand</c>: a matching value has at least one key of each group. Without groups, any value may match.</summary>
-    IEnumerable<byte[][]> RequiredKeys(string operation, object operand);
+    IEnumerable<SoughtKey[]> RequiredKeys(string operation, object operand);
+}
+
+/// <param name="IsPrefix">It stands for all keys that begin with these bytes.</param>
+internal readonly record struct SoughtKey(byte[] Bytes, bool IsPrefix = false)
+{
+    public static implicit operator SoughtKey(byte[] key) => new(key);
 }

@@ -2,7 +2,6 @@ using Harper.Core.Search;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
-using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Sql.Indexes;
 
@@ -107,8 +106,9 @@ internal sealed class IndexConditions(BoundTable table, TableIndex[] indexes, Fo
             if (InvertedTest(column, condition, _matcher) is not var (operation, operand) || !_matcher.TryEvaluate(operand, out var value)) continue;
             foreach (var group in value is null ? [[]] : column.Extractor!.RequiredKeys(operation, value).Take(MaxKeyGroups))
             {
-                var keys = KeySet.Of([.. group.Select(key => BoundIndex.InvertedKey(number, key)).Select(key => (key, StoreKeys.After(key)))]);
-                yield return new SearchCondition.InIndex(index.SpansOf(keys, arePoints: true)) { IsCostly = true };
+                var keys = KeySet.Of([.. group.Select(key => BoundIndex.InvertedRange(number, key))]);
+                var arePoints = !Array.Exists(group, key => key.IsPrefix);
+                yield return new SearchCondition.InIndex(index.SpansOf(keys, arePoints)) { IsCostly = true };
             }
         }
     }

@@ -47,6 +47,10 @@ internal sealed class PgType
     public static readonly PgType Void = Add(2278, 0, "void", null, 4, 'P', PgForm.Text);
     public static readonly PgType Uuid = Add(TypeFamily.Uuid);
     public static readonly PgType Jsonb = Add(TypeFamily.Jsonb);
+    public static readonly PgType Tsvector = Add(TypeFamily.TsVector);
+    public static readonly PgType Tsquery = Add(TypeFamily.TsQuery);
+    public static readonly PgType Regconfig = Add(TypeFamily.Regconfig);
+    public static readonly PgType Citext = Add(TypeFamily.Citext);
     public static readonly PgType Regnamespace = Add(4089, 4090, "regnamespace", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Int2Vector = Listed(new(22, "int2vector", null, -1, 'A', PgForm.List) { Element = Int2, First = 0 });
     public static readonly PgType OidVector = Listed(new(30, "oidvector", null, -1, 'A', PgForm.List) { Element = ObjectId, First = 0 });

@@ -12,7 +12,7 @@ namespace Harper.Core.Permissions;
 /// <summary>
 /// Says which rows one caller may use: it fills the caller's name and claims into the rules of its role and of the schema. Safe for any thread.
 /// </summary>
-internal sealed class RuleBinding(RolePermission role, string? user, JsonElement? claims)
+internal sealed partial class RuleBinding(RolePermission role, string? user, JsonElement? claims)
 {
     private ImmutableDictionary<Guid, Bound> _bound = [];
     private Bound? _last;
@@ -21,7 +21,8 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
     public string Text => field ??= new JsonArray(
         user, role.Id, claims is { } given ? JsonObject.Create(given) : null,
         new JsonArray([.. role.Rows.Select(rule => new JsonArray(rule.Key.Database, rule.Key.Table, rule.Value.Json.GetRawText()))]),
-        role.IsPublic).ToJsonString();
+        role.IsPublic, role.StructureUser,
+        new JsonArray([.. role.StructureDatabases.Order(StringComparer.Ordinal).Select(name => (JsonNode)name)])).ToJsonString();
 
     public string? RoleId => role.Id;
 
@@ -32,7 +33,15 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
     {
         var parts = JsonElement.Parse(text);
         var rows = parts[3].EnumerateArray().ToFrozenDictionary(rule => ($"{rule[0]}", $"{rule[1]}"), rule => new TableRule(JsonElement.Parse($"{rule[2]}")));
-        var role = new RolePermission { Id = parts[1].GetString(), Rows = rows, IsPublic = parts.GetArrayLength() > 4 && parts[4].GetBoolean() };
+        var hasOwnership = parts.GetArrayLength() > 6;
+        var role = new RolePermission
+        {
+            Id = parts[1].GetString(),
+            Rows = rows,
+            IsPublic = parts.GetArrayLength() > 4 && parts[4].GetBoolean(),
+            StructureUser = hasOwnership && parts[5].GetBoolean(),
+            StructureDatabases = hasOwnership ? parts[6].EnumerateArray().Select(name => $"{name}").ToFrozenSet() : [],
+        };
         return new(role, parts[0].GetString(), parts[2]) { IsShared = isShared };
     }
 
@@ -42,7 +51,7 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
     public bool IsOf(RolePermission other, string? name) => ReferenceEquals(role, other) && user == name;
 
     /// <summary>False: the caller may use every row of the database.</summary>
-    public bool MayLimit(DatabaseCatalog catalog) => role.Rows.Count > 0 || TableRule.IsAnyIn(catalog)
+    public bool MayLimit(DatabaseCatalog catalog) => role.Rows.Count > 0 || (TableRule.IsAnyIn(catalog) && !IsExemptOwner(catalog))
         || (role.IsPublic && catalog.Tables.Values.Any(table => WasPublic(catalog, table)));
 
     /// <summary>Null: the caller may use every row of the table.</summary>
@@ -130,15 +139,17 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         role.Tables.ContainsKey((catalog.Database.Value, table.Name.Value)) && !PublicRole.Opens(table);
 
     private TableRule[] RulesOn(DatabaseCatalog catalog, TableDefinition table) =>
-        [.. new[] { role.Rows.GetValueOrDefault((catalog.Database.Value, table.Name.Value)), TableRule.DeclaredIn(table.NestedTypes) }.OfType<TableRule>()];
+        [.. new[] { role.Rows.GetValueOrDefault((catalog.Database.Value, table.Name.Value)), FileRuleOf(table) }.OfType<TableRule>()];
 
     private RowRights? Bind(DatabaseCatalog catalog, TableDefinition table)
     {
         var rules = RulesOn(catalog, table);
-        var shown = Shown(catalog, table);
+        var policies = UnderPolicies(catalog.Database, table);
+        var shownByRules = Shown(catalog, table);
+        var shown = policies is null ? shownByRules : RowTest.Join(needsAll: true, [policies.Read, shownByRules]);
         if (IsShared && shown != RowTest.Always)
             throw new OperationError(403, $"A cache without a rule would show rows of '{table.Name}' to all: give it one, or use transaction.withAllRows");
-        var read = Array.Exists(rules, rule => rule.Conditions.ContainsKey(RuleName.Public)) ? All(rule => Of(rule, RuleName.Read)) : shown;
+        var read = Array.Exists(rules, rule => rule.Conditions.ContainsKey(RuleName.Public)) ? All(rule => Of(rule, RuleName.Read)) : shownByRules;
         var mayLeave = Array.Exists(rules, rule => rule.Conditions.ContainsKey(RuleName.Leave));
         WriteCheck[] all =
         [
@@ -150,6 +161,7 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
             new(RuleName.Update, WriteMoments.AfterUpdate, All(rule => rule.Conditions.ContainsKey(RuleName.After) ? null : Of(rule, RuleName.Update))),
             new(RuleName.After, WriteMoments.AfterUpdate, All(rule => Of(rule, RuleName.After))),
             new(RuleName.Delete, WriteMoments.BeforeDelete, All(rule => Of(rule, RuleName.Delete))),
+            .. policies?.Checks ?? [],
         ];
         ImmutableArray<WriteCheck> checks = [.. all.Where(check => check.Test != RowTest.Always)];
         ImmutableArray<FilledValue> fills =

@@ -125,7 +125,7 @@ internal sealed record ViewDeclaration(string Name, string Query) : Declaration(
 
     internal override string RowKey => $"view/{Name}";
 
-    internal override string? ExtendedFeature => UserTypes.FeatureOf(Columns);
+    internal override string? ExtendedFeature => UserTypes.FeatureOf(Columns) ?? TextSearchUse.FeatureOf(Columns, [Query]);
 
     internal override IEnumerable<string> RequiredRoutines => RoutineReferences.IdsIn(Query);
 

@@ -15,7 +15,8 @@ internal static class DeclaredTables
     {
         // Without an index of the referring columns, the leader would read the whole table for each parent that is deleted.
         var referring = table.ForeignKeys.Select(key => key.Columns.Distinct().Take(DeclaredIndex.MaxAttributes).ToImmutableArray());
-        return table.Indexes.Select(LeadingColumns).Concat(referring).Where(columns => columns.Length > 0)
+        var ofValues = table.Indexes.Where(index => !IsOfLexemes(table, index));
+        return ofValues.Select(LeadingColumns).Concat(referring).Where(columns => columns.Length > 0)
             .DistinctBy(columns => string.Join('\0', columns)).ToList();
     }
 
@@ -32,7 +33,7 @@ internal static class DeclaredTables
             SchemaDefined = true,
             Sealed = true,
             Exported = table.IsExported,
-            NestedTypes = MissingValues.AddTo(FormerNames.AddTo(composite, table.Life.Former), table),
+            NestedTypes = RowSecurity.AddTo(MissingValues.AddTo(FormerNames.AddTo(composite, table.Life.Former), table), table),
             Residency = table.Placement.Residency is { } rule ? new TableResidency(ResidencyRule.Parse(rule), 0, IsFromSchema: true) : null,
         };
     }
@@ -70,6 +71,10 @@ internal static class DeclaredTables
             IsPending = true,
         };
     }
+
+    /// <summary>Nobody searches a tsvector by its whole text, so its inverted index needs no index of stored values.</summary>
+    private static bool IsOfLexemes(TableDeclaration table, IndexDeclaration index) =>
+        index is { Method: "gin" or "gist", Parts: [{ Column: { } column }] } && table.Find(column)?.Type.Family == TypeFamily.TsVector;
 
     /// <summary>An index serves for its columns up to the first expression. It has all rows, also where it was declared for some.</summary>
     private static ImmutableArray<string> LeadingColumns(IndexDeclaration index) =>

@@ -33,6 +33,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     /// <summary>Null: the setting of the database applies.</summary>
     public bool? ReadLeases { get; init; }
 
+    public RowSecurity? RowSecurity { get; init; }
+
     public TableLife Life { get; init; } = TableLife.None;
 
     /// <summary>The hidden table that gathers rows for <see cref="Declaration.Name"/>; null: this declares that table itself.</summary>
@@ -43,11 +45,13 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     internal override string RowKey => RowKeyOf(StagedAs ?? Name);
 
-    internal override string? ExtendedFeature => UserTypes.FeatureOf(Columns);
-
     internal override IEnumerable<string> RequiredRoutines => Expressions.Select(expression => expression.Text)
         .Concat(Columns.Select(column => column.Default)).SelectMany(RoutineReferences.IdsIn)
         .Concat(Indexes.SelectMany(index => index.Routines ?? []).Select(routine => routine.Id));
+
+    internal override string? ExtendedFeature =>
+        RowSecurity is not null ? "row-level security"
+        : UserTypes.FeatureOf(Columns) ?? TextSearchUse.FeatureOf(Columns, Expressions.Select(expression => expression.Text));
 
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
 

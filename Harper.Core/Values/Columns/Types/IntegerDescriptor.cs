@@ -12,6 +12,7 @@ internal sealed class IntegerDescriptor(TypeFamily family, TypeEntry entry) : Ty
         new(TypeFamily.SmallInt, new(21, 1005, "int2", "smallint", 2, 'N', PgForm.Whole)),
         new(TypeFamily.Integer, new(23, 1007, "int4", "integer", 4, 'N', PgForm.Whole)),
         new(TypeFamily.BigInt, new(20, 1016, "int8", "bigint", 8, 'N', PgForm.Whole)),
+        new(TypeFamily.Regconfig, new(3734, 3735, "regconfig", null, 4, 'N', PgForm.Whole)),
     ];
 
     public override string? OpenApiFormat => Bits == 32 ? null : $"int{Bits}";

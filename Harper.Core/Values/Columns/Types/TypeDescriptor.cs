@@ -24,6 +24,9 @@ internal abstract class TypeDescriptor(TypeFamily family, TypeEntry entry)
     /// <summary>An index holds every value in full.</summary>
     public virtual bool FitsIndex => true;
 
+    /// <summary>Its values are large and seldom compared, so SQL computes a rank only when it needs one.</summary>
+    public virtual bool HasCostlyRank => false;
+
     /// <inheritdoc cref="ColumnType.PlainType"/>
     public virtual string PlainType(ColumnType type) => "String";
 

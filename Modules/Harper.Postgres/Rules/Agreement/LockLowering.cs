@@ -21,6 +21,11 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
     public static OperationError NotAgreed(PgTable table, string clause) =>
         PgError.Of(PgError.NotServedState, Exclusions.WordsOf(TableFeature.Locking, table.Name, clause));
 
+    /// <summary>The WHERE clause of a SELECT that locks only the rows which policies let the caller update.</summary>
+    public static PgTerm? WhereOf(PgQuery.Select select, FromLowering from, PgContext context) => select.Locking is [] ? select.Where : from.Uses
+        .Where(one => select.Locking.Exists(clause => clause.Tables is [] || clause.Tables.Exists(name => Names(name, one.Written))))
+        .Aggregate(select.Where, (where, one) => PolicyFilter.Restrict(where, one.Written, one.Use.Table, PolicyCommand.Update, context.Catalog.Sight));
+
     /// <summary>The columns that the SELECT must add.</summary>
     public List<PgOutput> KeysOf(FromLowering from, List<TableSource> sources, List<PgOutput> outputs)
     {

@@ -70,7 +70,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         ("min" or "max", [{ Type.Category: 'D' or 'N' } value]) when StoredTerms.InOrder(value) is { } stored =>
             _statement.Read(value.Origin!.Value.Column, Engine(call.Name.ToUpperInvariant(), value.Type, stored)),
         ("min" or "max", [{ Type.Category: not ('B' or 'U') } value]) =>
-            Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' && value.Type != Bpchar ? Text : value.Type,
+            Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' && value.Type != Bpchar && value.Type != Citext ? Text : value.Type,
                 new Comparisons(scope).Extremal(value)),
         ("bool_and" or "every" or "bool_or", [{ Type.Category: 'B' } value]) => Engine(call.Name == "bool_or" ? "MAX" : "MIN", Bool, value),
         ("bit_and" or "bit_or" or "bit_xor", [{ Type.IsInteger: true } value]) => Collected(value, value.Type, Bits),

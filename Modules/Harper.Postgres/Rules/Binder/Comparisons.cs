@@ -15,7 +15,9 @@ internal sealed class Comparisons(PgScope scope)
         parts.ToList() is var all && all is [var only] ? only : Test(at, junction, all);
 
     /// <summary>Refuses a value whose order in the engine is not that of PostgreSQL.</summary>
-    public static Typed Ordered(Typed value) => (value.Type.Element ?? value.Type).Form is not (PgForm.Json or PgForm.Record) ? value
+    public static Typed Ordered(Typed value) => (value.Type.Element ?? value.Type) == PgType.Tsquery
+        ? throw PgError.NotServed("ordering values of type tsquery", "cast them to text", value.At)
+        : (value.Type.Element ?? value.Type).Form is not (PgForm.Json or PgForm.Record) ? value
         : throw PgError.NotServed($"ordering values of type {value.Type}", "order by a part, such as value->>'name'", value.At);
 
     /// <summary>What the engine sorts in place of a value.</summary>
@@ -91,7 +93,7 @@ internal sealed class Comparisons(PgScope scope)
         var type = PgCasts.Common(given) is { } common && common != PgType.Json ? common
             : throw PgLowering.Undefined(at, sign == "same" ? "=" : sign, given[0], given[^1]);
         if (type == PgType.Float4 && Array.Exists(given, one => one.Form is PgForm.Whole or PgForm.Numeric)) type = PgType.Float8;
-        if (Array.IndexOf(given, PgType.Bpchar) >= 0) type = Array.IndexOf(given, PgType.Text) >= 0 ? PgType.Text : PgType.Bpchar;
+        if (Array.IndexOf(given, PgType.Bpchar) >= 0) type = given.Contains(PgType.Text) || given.Contains(PgType.Citext) ? PgType.Text : PgType.Bpchar;
         if (new StoredTerms(_statement).Alike(sides, type, isEquality: sign is "=" or "<>" or "same") is { } asStored) return asStored;
         sides = Array.ConvertAll(sides, side => side.Type.IsInteger && !IsRounded(side, type) ? side : _statement.Convert(side, type, CastPlace.Explicit));
         if (sign is not ("=" or "<>" or "same")) sides = Array.ConvertAll(sides, SortKey);

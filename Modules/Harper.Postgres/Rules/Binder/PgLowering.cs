@@ -221,7 +221,8 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         var given = Array.ConvertAll(arguments, argument => argument.Offered);
         if (PgFunction.Choose(name, given) is { } choice) return choice;
         var isKnown = PgFunction.Named(name).Any() && !given.Contains(PgType.Bytea) && !given.Contains(PgType.Inet)
-            && name is not ("timezone" or "parse_ident") && !name.StartsWith("jsonb_path", StringComparison.Ordinal);
+            && name is not ("timezone" or "parse_ident") && !name.StartsWith("jsonb_path", StringComparison.Ordinal)
+            && !(name == "@@" && given.Contains(PgType.Jsonb)) && !(name == "<->" && !given.Contains(PgType.Tsquery));
         throw isKnown || !(PgLexer.IsSign(name[0]) || RoutineLookup.IsBuiltIn(name) || PostgresFunctionNames.Has(name)) ? Undefined(at, name, given)
             : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}({string.Join<PgType>(", ", given)})", at: at);
     }

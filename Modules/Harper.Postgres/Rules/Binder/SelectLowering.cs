@@ -34,7 +34,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
         var (from, names) = tables.Lower(select.From, select.Where);
         var scope = outer.Inner(names) with { Windows = select.Windows, Expand = Expand };
         var outputs = Outputs(select.Items, scope);
-        var where = select.Where is null ? null : scope.In("WHERE").Condition(select.Where, "WHERE").Value;
+        var condition = LockLowering.WhereOf(select, tables, outer.Statement.Context);
+        var where = condition is null ? null : scope.In("WHERE").Condition(condition, "WHERE").Value;
         var having = select.Having is null ? null : scope.In(null).Condition(select.Having, "HAVING").Value;
         var (terms, ofGroups) = (new OutputTerms(scope, outputs), new OutputTerms(scope.In("GROUP BY"), outputs));
         var order = terms.Order(select.Order, isDistinct: select.Distinct is not null);

@@ -104,6 +104,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
             var own = pending.Rows;
             if (sought is not null && new Formulas(scope.Run).Of(sought)([]) is { } key)
                 own = own.TryGetValue(key, out var only) ? own.Clear().Add(key, only) : own.Clear();
+            own = PolicyFilter.Visible(own, table, statement.Context);
             return new MadeRows(Used, stored.Estimate + 1, () => Reading.WriteOverlay.ScanAsync(stored.ReadAsync(), row => row[0]!, own, ValuesOf), stored);
         })
         { AsTable = AsTable },
@@ -113,7 +114,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     private TableSource? AsTable() =>
         table.Definition is { Declaration: not null, Derived.Items.IsEmpty: true } && table.Definition.Allows(TableFeature.IndexAlone)
         && statement.Context.Pending.Of(table).Rows is { Count: <= UncommittedRows.MaxRows } rows
-            ? Source with { Uncommitted = new UncommittedRows(rows) }
+            ? Source with { Uncommitted = new UncommittedRows(PolicyFilter.Visible(rows, table, statement.Context)) }
             : null;
 
     private bool IsNew(Expression part) =>

@@ -115,7 +115,9 @@ internal sealed class WriteLowering
         var own = from.Stored(change.Table, use, change.Where);
         var all = change.From is null ? own : from.Beside(own, new PgFrom.Join(change.From.At, change.Table, change.From), change.Where);
         if (all.Sources[0].Alias != use.Alias) throw PgError.Of("42P10", $"invalid reference to FROM-clause entry for table \"{Table.Name}\"");
-        var items = (Change = Changing(use, all, change.Assignments, change.Where)).Query.Items;
+        var command = change.Assignments is [] ? PolicyCommand.Delete : PolicyCommand.Update;
+        var where = PolicyFilter.Restrict(change.Where, change.Table, Table, command, _statement.Context.Catalog.Sight);
+        var items = (Change = Changing(use, all, change.Assignments, where)).Query.Items;
         return new PgNamespace(all.Names.Tables[1..], all.Names.Columns[own.Names.Columns.Count..]).Through(returned.Alias, value =>
         {
             Lowered.Add(items, value.Value);

@@ -38,7 +38,8 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     private static string Listed(IEnumerable<Printed> values) => string.Join(", ", values.Select(value => value.Text));
 
     /// <summary>PostgreSQL has operators for such pairs, so it converts neither side.</summary>
-    private static bool AreKin(PgType one, PgType other) => one.Form == other.Form && one.Form is PgForm.Whole or PgForm.Float or PgForm.Time;
+    private static bool AreKin(PgType one, PgType other) => (one.Form == other.Form && one.Form is PgForm.Whole or PgForm.Float or PgForm.Time)
+        || (one, other) == (PgType.Identifier, PgType.Text) || (one, other) == (PgType.Text, PgType.Identifier);
 
     private Printed Print(PgTerm term) => term switch
     {

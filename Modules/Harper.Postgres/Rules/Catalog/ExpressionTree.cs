@@ -27,6 +27,7 @@ internal static class ExpressionTree
             PgIndex index when kind == Parts =>
                 string.Join(", ", index.Parts.Where(part => part.Column is null).Select(part => PrinterOf(index.Table).Print(part.Expression!.Text))),
             PgIndex { Declared.Where: { } rows } index => PrinterOf(index.Table).Print(rows.Text),
+            PgTable table when PgPolicy.ConditionOf(table, tree) is { } policy => PrinterOf(table).Print(policy.Sql),
             _ => null,
         };
 

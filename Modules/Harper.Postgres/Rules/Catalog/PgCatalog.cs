@@ -247,6 +247,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         "regproc" when Routines.TryGetValue(oid, out var routine) => RoutinePrinter.NameOf(routine, this),
         "regprocedure" when Routines.TryGetValue(oid, out var routine) => RoutinePrinter.SignatureOf(routine, this),
         "regproc" => PgProcedure.Find(oid)?.Name,
+        "regconfig" => TextSearch.SearchConfiguration.Find(oid)?.Name,
         "regprocedure" => PgProcedure.Find(oid)?.Signature,
         _ => Schemas.Where(schema => OidOf(schema) == oid).Select(ShownName).FirstOrDefault(),
     } ?? oid.ToString();

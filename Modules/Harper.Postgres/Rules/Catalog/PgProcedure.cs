@@ -25,6 +25,8 @@ internal sealed record PgProcedure(int Oid, string Name, string Arguments, int R
         Family("timestamp_", 1312, 1313, 2474, 2475), Family("timestamptz_", 1150, 1151, 2476, 2477), Family("unknown", 109, 110, 2416, 2417),
         Family("uuid_", 2952, 2953, 2961, 2962), Family("varchar", 1046, 1047, 2432, 2433), Family("void_", 2298, 2299, 3120, 3121),
         Family("enum_", 3506, 3507, 3532, 3533), Family("inet_", 910, 911, 2496, 2497),
+        Family("tsvector", 3610, 3611, 3639, 3638), Family("tsquery", 3612, 3613, 3641, 3640), Family("regconfig", 3736, 3737, 3738, 3739),
+        Family("citext", 9002, 9003, 9004, 9005),
     ]);
 
     /// <summary>A domain has its own input functions, and the output functions of its base type.</summary>

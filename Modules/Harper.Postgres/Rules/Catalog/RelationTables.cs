@@ -25,7 +25,7 @@ internal static class RelationTables
         { Oid = Dependencies.Schemas },
         new("pg_class", "*oid *relname:name *relnamespace *reltype reloftype relowner:oid=10 *relam relfilenode reltablespace relpages:int4 "
             + "*reltuples:float4 relallvisible:int4 reltoastrelid *relhasindex:bool relisshared:bool relpersistence:char=p *relkind:char "
-            + "*relnatts:int2 *relchecks:int2 *relhasrules:bool *relhastriggers:bool relhassubclass:bool relrowsecurity:bool relforcerowsecurity:bool "
+            + "*relnatts:int2 *relchecks:int2 *relhasrules:bool *relhastriggers:bool relhassubclass:bool *relrowsecurity:bool *relforcerowsecurity:bool "
             + "relispopulated:bool=t *relreplident:char relispartition:bool relrewrite relfrozenxid relminmxid relacl:_text reloptions:_text "
             + "relpartbound:text",
             all => Classes(all.Catalog))
@@ -87,8 +87,9 @@ internal static class RelationTables
 
     private static CatalogTable[] Overviews =>
     [
-        new("pg_tables", "*schemaname:name *tablename:name *tableowner:name tablespace:name *hasindexes:bool hasrules:bool hastriggers:bool rowsecurity:bool",
-            all => all.Catalog.Tables.Select(one => Row(one.Schema, one.Name, all.Settings.User, one.Indexes.Count > 0))),
+        new("pg_tables", "*schemaname:name *tablename:name *tableowner:name tablespace:name *hasindexes:bool hasrules:bool hastriggers:bool *rowsecurity:bool",
+            all => all.Catalog.Tables.Select(one => Row(one.Schema, one.Name, all.Settings.User, one.Indexes.Count > 0,
+                PgPolicy.SecurityOf(one) is { IsEnabled: true }))),
         new("pg_indexes", "*schemaname:name *tablename:name *indexname:name tablespace:name *indexdef:text",
             all => all.Catalog.Indexes.Select(one => Row(one.Schema, one.Table.Name, one.Name, one.Definition(all)))),
         new("pg_views", "*schemaname:name *viewname:name *viewowner:name *definition:text",
@@ -149,7 +150,9 @@ internal static class RelationTables
             one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind == "r" ? Heap : 0,
             (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.Kind,
             (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), one is PgView,
-            related.Contains(one) || (one is PgTable table && catalog.Index.IsReferenced(table)), one.Kind == "r" ? "d" : "n"));
+            related.Contains(one) || (one is PgTable table && catalog.Index.IsReferenced(table)),
+            PgPolicy.SecurityOf(one) is { IsEnabled: true }, PgPolicy.SecurityOf(one) is { IsForced: true },
+            one.Kind == "r" ? "d" : "n"));
 
         // Tools tell tables and views from indexes by this.
         static long RowTypeOf(PgRelation one) => one is PgIndex or PgSequence ? 0 : OidOf($"{one.Home.Database}/type/{one.StoredName}");
@@ -181,6 +184,7 @@ internal static class RelationTables
     [
         .. catalog.Routines.Values.Select(one => Row(one.Oid, RoutineTables.ClassOid, 0, one.Comment)),
         .. catalog.Schemas.Select(schema => Row(OidOf(schema), Dependencies.Schemas, 0, catalog.CommentOf(schema))),
+        .. PgPolicy.Comments(catalog),
         .. catalog.Objects.Select(one => Row(
             one.Oid, Dependencies.ClassOf(one), 0, one is PgTable table && catalog.IsForDump ? DumpedOptions.Comment(table.Definition) : one.Comment)),
         .. catalog.Relations.SelectMany(one => one.DeclaredColumns.Select(its => Row(one.Oid, Dependencies.Relations, its.Number, its.Column.Comment))),

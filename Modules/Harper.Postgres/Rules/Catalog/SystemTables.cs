@@ -9,7 +9,8 @@ internal static class SystemTables
     public const string Settings = "pg_settings";
 
 
-    public static IEnumerable<CatalogTable> All => [.. OfTypes, .. OfNode, .. RoutineTables.All, .. Empty, .. OnlyDumped];
+    public static IEnumerable<CatalogTable> All =>
+        [.. OfTypes, .. OfNode, .. PgPolicy.Tables, .. TextSearchTables.All, .. RoutineTables.All, .. Empty, .. OnlyDumped];
 
     private static CatalogTable[] OfTypes =>
     [
@@ -42,7 +43,8 @@ internal static class SystemTables
         new("pg_tablespace", "oid:oid=1663 spcname:name=pg_default spcowner:oid=10 spcacl:_text spcoptions:_text", _ => [[]]),
         new("pg_roles", "*rolname:name *rolsuper:bool rolinherit:bool=t rolcreaterole:bool rolcreatedb:bool rolcanlogin:bool=t rolreplication:bool "
             + "rolconnlimit:int4=-1 rolpassword:text rolvaliduntil:timestamptz rolbypassrls:bool rolconfig:_text *oid",
-            all => RoutineTables.OtherOwners(all.Catalog).Select(name => Row(name, null, RoutineTables.OidOfUser(name, all.Catalog)))
+            all => RoutineTables.OtherOwners(all.Catalog).Union(PgPolicy.OtherRoles(all.Catalog))
+                .Select(name => Row(name, null, RoutineTables.OidOfUser(name, all.Catalog)))
                 .Prepend([all.Settings.User, all.Catalog.Sight.SuperUser, UserOid])),
         new("pg_user", "*usename:name usesysid:oid=10 usecreatedb:bool *usesuper:bool userepl:bool usebypassrls:bool passwd:text valuntil:timestamptz",
             all => [[all.Settings.User, all.Catalog.Sight.SuperUser]]),
@@ -60,13 +62,10 @@ internal static class SystemTables
         new("pg_auth_members", "roleid member grantor admin_option:bool"),
         new("pg_shdescription", "objoid classoid description:text"),
         new("pg_event_trigger", "oid evtname:name evtevent:name evtowner evtfoid evtenabled:char evttags:_text"),
-        new("pg_extension", "oid extname:name extowner extnamespace extrelocatable:bool extversion:text extconfig:_oid extcondition:_text"),
         new("pg_foreign_table", "ftrelid ftserver ftoptions:_text"),
         new("pg_inherits", "inhrelid inhparent inhseqno:int4 inhdetachpending:bool"),
         new("pg_matviews", "schemaname:name matviewname:name matviewowner:name tablespace:name hasindexes:bool ispopulated:bool definition:text"),
         new("pg_partitioned_table", "partrelid partstrat:char partnatts:int2 partattrs:int2vector partclass:oidvector"),
-        new("pg_policies", "schemaname:name tablename:name policyname:name permissive:text roles:_name cmd:text qual:text with_check:text"),
-        new("pg_policy", "oid polname:name polrelid polcmd:char polpermissive:bool polroles:_oid polqual:text polwithcheck:text"),
         new("pg_publication",
             "oid pubname:name pubowner puballtables:bool pubinsert:bool pubupdate:bool pubdelete:bool pubtruncate:bool pubviaroot:bool"),
         new("pg_publication_namespace", "oid pnpubid pnnspid"),
@@ -98,7 +97,6 @@ internal static class SystemTables
         new("pg_subscription", "oid subdbid subname:name subowner subbinary:bool substream:bool subtwophasestate:char subdisableonerr:bool "
             + "subconninfo:text subslotname:name subsynccommit:text subpublications:_text"),
         new("pg_transform", "oid trftype trflang trffromsql:regproc trftosql:regproc"),
-        new("pg_ts_config", "oid cfgname:name cfgnamespace cfgowner cfgparser"),
         new("pg_ts_dict", "oid dictname:name dictnamespace dictowner dicttemplate dictinitoption:text"),
         new("pg_ts_parser", "oid prsname:name prsnamespace prsstart:regproc prstoken:regproc prsend:regproc prsheadline:regproc prslextype:regproc"),
         new("pg_ts_template", "oid tmplname:name tmplnamespace tmplinit:regproc tmpllexize:regproc"),
@@ -106,7 +104,8 @@ internal static class SystemTables
 
     public static bool IsByValue(PgType type) => type.Length is > 0 and <= 8;
 
-    public static string StorageOf(PgType type) => type.Length != -1 ? "p" : type == PgType.Numeric || type == PgType.Inet ? "m" : "x";
+    public static string StorageOf(PgType type) =>
+        type.Length != -1 || type == PgType.Tsquery ? "p" : type == PgType.Numeric || type == PgType.Inet ? "m" : "x";
 
     public static int CollationOf(PgType type, string? name = null) =>
         (type.Element ?? type).Category == 'S' ? Array.Find(Collation.All, one => one.Name == (name ?? Collation.Default)).Oid : 0;

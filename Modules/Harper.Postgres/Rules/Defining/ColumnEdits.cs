@@ -73,6 +73,7 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         if (Table.Find(ObjectNames.CheckedColumn(step.To)) is not null) throw Twice(step.To);
         new ViewEdits(draft).FollowColumn(name, old, step.To);
         draft.Schema = draft.Schema.RenameColumn(name, old, step.To, text => StoredText.WithColumns(text, one => one.Value == old ? step.To : one.Value));
+        new PolicyEdits(draft, name).FollowColumn(old, step.To);
     }
 
     public void Apply(SetType step)
@@ -86,6 +87,8 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
             throw PgError.BadArgument("identity column type must be smallint, integer, or bigint");
         if (Table.Columns.Any(other => other.Generated?.Columns.Contains(before.Name) == true) || (before.Generated is not null && step.Using is not null))
             throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used by a generated column");
+        if (new PolicyEdits(draft, name).Reading(before.Name).Any())
+            throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used in a policy definition");
         new TableTerms(draft, stored).CheckConversion(column, value, isGiven: step.Using is not null);
         draft.Put(name, column with { Default = Retyped(before, column) });
         if (ViewEdits.Readers(draft.Schema, name, before.Name).Any())

@@ -93,6 +93,7 @@ internal static class Definitions
         switch (kind, alter.Steps)
         {
             case (_, [PgAlteration.Ignored { Column: null }]):
+            case (_, [PolicyStep.Switch { IsEnabled: not true, IsForced: not true }]) when draft.Schema.Table(name)?.RowSecurity is null:
                 break;
             case (PgKind.Index, [PgAlteration.SetOptions set]):
                 PgTableParser.CheckIndexOptions(set.Options);

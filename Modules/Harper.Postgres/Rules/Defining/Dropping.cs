@@ -103,6 +103,13 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
                 Needed(dropped, $"constraint {key.Name} on table {child.Name}");
         }
 
+        var policies = new PolicyEdits(draft, table);
+        foreach (var policy in policies.Reading(column))
+        {
+            Needed(dropped, $"policy {policy.Name} on table {table}");
+            policies.Apply(new PolicyStep.Remove(policy.Name));
+        }
+
         foreach (var computed in draft.Table(table).Columns.Where(other => other.Generated?.Columns.Contains(column) == true))
         {
             Needed(dropped, $"column {computed.Name} of table {table}");

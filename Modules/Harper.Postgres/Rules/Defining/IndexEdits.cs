@@ -75,11 +75,19 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
 
     private void CheckMethod(IndexDeclaration index)
     {
-        if (index.Method is "gist" or "spgist") throw PgError.NotServed($"an index USING {index.Method}");
-        if (index.Method is not ("btree" or "hash" or "brin" or "gin"))
+        // The inverted index also serves GiST on a tsvector.
+        if (index.Method == "spgist" || (index.Method == "gist" && !index.Parts.All(IsTsVector)))
+            throw PgError.NotServed($"an index USING {index.Method}");
+        if (index.Method is not ("btree" or "hash" or "brin" or "gin" or "gist"))
             throw PgError.Of("42704", $"access method \"{SqlText.Short(index.Method)}\" does not exist");
         if (index.IsUnique && index.Method != "btree")
             throw PgError.Of(PgError.NotServedState, $"access method \"{index.Method}\" does not support unique indexes");
+    }
+
+    private bool IsTsVector(IndexPart part)
+    {
+        var value = StoredText.Parse(part.Expression?.Text ?? PgNames.Quoted(part.Column!));
+        return new TableTerms(draft, Table).Scope([]).In("index expressions").Lower(value).Type == PgType.Tsvector;
     }
 
     private string NameOf(IndexDeclaration index, bool isConstraint)

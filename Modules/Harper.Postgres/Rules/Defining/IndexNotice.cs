@@ -32,6 +32,6 @@ internal static class IndexNotice
         if (IndexBinder.Bind(new DatabaseName(draft.Database), index, draft.Lowering) is not { } bound)
             return "its expressions depend on the session's settings, or on an enum that none of its columns has. "
                 + "For a timestamptz, add AT TIME ZONE 'UTC' to the index and to your queries";
-        return index.IsInverted && Array.TrueForAll(bound.Columns, column => column.Extractor is null) ? "GIN serves only jsonb and arrays" : null;
+        return index.IsInverted && Array.TrueForAll(bound.Columns, column => column.Extractor is null) ? "GIN serves only jsonb, tsvector and arrays" : null;
     }
 }

@@ -113,6 +113,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
             case DropConstraint drop: new Dropping(draft, drop.Cascades).Constraint(name, drop.Name, drop.IsConditional); break;
             case RenameConstraint rename: _constraints.Rename(rename.Name, rename.To); break;
             case ValidateConstraint validate: _constraints.Validate(validate.Name); break;
+            case PolicyStep policy: new PolicyEdits(draft, name).Apply(policy); break;
             case SetDeferral deferral: _constraints.Defer(deferral); break;
             case SetOptions set: draft.Put(TableOptions.Applied(Table, set.Options, isNew: false)); break;
             case Ignored { Column: { } column }: SchemaDraft.Column(Table, column); break;

@@ -112,7 +112,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
 
     public static PgTerm Uncast(PgTerm term) => term is PgTerm.Cast cast ? Uncast(cast.Value) : term;
 
-    private static IEnumerable<PgTerm> PartsOf(PgTerm whole)
+    public static IEnumerable<PgTerm> PartsOf(PgTerm whole)
     {
         var (left, seen) = (new Stack<PgTerm>([whole]), new HashSet<PgTerm>(ReferenceEqualityComparer.Instance));
         while (left.TryPop(out var term))
@@ -134,7 +134,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     }
 
     private static PgExpression Immutable(PgExpression expression, string place) =>
-        PartsOf(expression.Term).Any(part => part is PgTerm.Function call && Changing.Contains(call.Name))
+        PartsOf(expression.Term).Any(part => part is PgTerm.Function call && (Changing.Contains(call.Name) || TextSearchFunctions.UsesDefaultConfiguration(call)))
             ? throw PgError.Of("42P17", $"functions in {place} must be marked IMMUTABLE") : expression;
 
     public static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name));
@@ -173,7 +173,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         return new DeclaredExpression(text, [.. read.Distinct()]);
     }
 
-    private PgScope Scope(List<string> read)
+    public PgScope Scope(List<string> read)
     {
         var columns = table.Columns.Select(column => new ScopeColumn(column.Name, at =>
         {

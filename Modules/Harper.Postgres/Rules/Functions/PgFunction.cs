@@ -18,7 +18,7 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
             .Concat(PgNumberFormats.All).Concat(PgListFunctions.All).Concat(PgJsonFunctions.All).Concat(PgCatalogFunctions.All).Concat(PgUuidFunctions.All)
             .Concat(PgRegexFunctions.All).Concat(AsciiFunctions.All).Concat(PgNumericFunctions.All).Concat(PgPeriodFunctions.All).Concat(PgUtilityFunctions.All)
             .Concat(PgByteaFunctions.All).Concat(PgHashFunctions.All).Concat(PgJsonOutputFunctions.All).Concat(SubscriptAssignments.All).Concat(JsonRecords.Functions)
-            .Concat(PgInetFunctions.All)
+            .Concat(PgInetFunctions.All).Concat(TextSearchFunctions.All).Concat(CitextFunctions.All)
         from name in function.Names.Split(' ')
         select (name, function)).ToLookup(pair => pair.name, pair => pair.function);
 
@@ -34,6 +34,9 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
 
     /// <summary>It gives a list, each item of which is a row.</summary>
     public bool GivesRows { get; init; }
+
+    /// <summary>An untyped first argument does not select this form, because PostgreSQL finds such a call ambiguous.</summary>
+    public bool NeedsTypedArgument { get; init; }
 
     /// <inheritdoc cref="SqlFunction.OfNumbers"/>
     public Func<double, double, double>? OfNumbers { get; init; }
@@ -94,6 +97,7 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
     {
         if (given.Length < Parameters.Count(name => name[^1] is not ('?' or '.')) || (given.Length > Parameters.Length && Parameters is not [.., "..."]))
             return null;
+        if (NeedsTypedArgument && given[0] == PgType.Unknown) return null;
         var names = given.Select((_, place) => Parameters[Math.Min(place, Parameters.Length - 1)].TrimEnd('?')).ToArray();
         if (PgCasts.Common(names.Zip(given, (name, type) => name == "T" ? type : name == "_T" ? type.Element : null).OfType<PgType>()) is not { } shared)
             return null;

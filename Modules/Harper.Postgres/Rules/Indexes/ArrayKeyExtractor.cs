@@ -18,12 +18,12 @@ internal sealed class ArrayKeyExtractor(PgType element) : IKeyExtractor
 
     public bool Supports(string operation) => operation is "@>" or "&&" or "<@" or "=";
 
-    public IEnumerable<byte[][]> RequiredKeys(string operation, object operand) => operation switch
+    public IEnumerable<SoughtKey[]> RequiredKeys(string operation, object operand) => operation switch
     {
         "&&" => [[.. ElementKeys(operand)]],
         "<@" => [[.. ElementKeys(operand), EmptyArray]],
-        "=" => KeysOf(operand).Select(key => new[] { key }),
-        _ => ElementKeys(operand).Select(key => new[] { key }),
+        "=" => KeysOf(operand).Select(key => new SoughtKey[] { key }),
+        _ => ElementKeys(operand).Select(key => new SoughtKey[] { key }),
     };
 
     private IEnumerable<byte[]> ElementKeys(object array)

@@ -50,6 +50,7 @@ internal sealed class IndexBinder
     /// <summary>The operator classes of GIN.</summary>
     private static IKeyExtractor? ExtractorOf(PgType type, string? operatorClass) =>
         type == PgType.Jsonb ? new JsonbKeyExtractor(indexesNames: operatorClass != "jsonb_path_ops")
+        : type == PgType.Tsvector ? new TsVectorKeyExtractor()
         : type.Element is { } element ? new ArrayKeyExtractor(element)
         : null;
 

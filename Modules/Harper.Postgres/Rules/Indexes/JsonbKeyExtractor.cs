@@ -24,16 +24,16 @@ internal sealed class JsonbKeyExtractor(bool indexesNames) : IKeyExtractor
 
     public bool Supports(string operation) => operation == "@>" || (indexesNames && operation is "?" or "?|" or "?&" or "jsonb_exists");
 
-    public IEnumerable<byte[][]> RequiredKeys(string operation, object operand)
+    public IEnumerable<SoughtKey[]> RequiredKeys(string operation, object operand)
     {
         if (operation == "@>")
         {
             var scalars = ScalarKeys(PgJson.Parse(PgValue.Text(operand)));
-            return (scalars.Count > 0 ? scalars : KeysOf(operand)).Select(key => new[] { key });
+            return (scalars.Count > 0 ? scalars : KeysOf(operand)).Select(key => new SoughtKey[] { key });
         }
 
         var names = (operand as object?[] ?? [operand]).OfType<string>().Select(NameKey);
-        return operation == "?|" ? [[.. names]] : names.Select(key => new[] { key });
+        return operation == "?|" ? [[.. names]] : names.Select(key => new SoughtKey[] { key });
     }
 
     private static IEnumerable<string> NamesOf(JsonElement document) => document.ValueKind switch

@@ -10,6 +10,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
         var name = path is [_] or [{ Value: "pg_catalog" or "information_schema" }, _] ? path[^1].Value : string.Join('.', path);
         if (path is [var schema, var own] && Schema.RoutineReferences.IdOf(schema.Value) is null && PgExtensionParser.HasFunction(own.Value))
             name = own.Value;
+        if (path is [{ Value: PgCatalog.PublicName }, var shared] && CitextFunctions.Overloads(shared.Value)) name = shared.Value;
         tokens.Expect("(");
         switch (path.Length == 1 ? name : null)
         {

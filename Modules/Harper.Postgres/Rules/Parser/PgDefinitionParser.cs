@@ -25,7 +25,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     public static bool IsAt(PgTokens tokens) =>
         tokens.IsAny("create", "alter", "drop", "truncate", "comment", "vacuum", "analyze", "analyse", "reindex", "checkpoint");
 
-    public PgDefinition Parse() => PgExtensionParser.Parse(tokens) ?? tokens.Take().Value switch
+    public PgDefinition Parse() => PgExtensionParser.Parse(tokens) ?? PolicyParser.Parse(tokens, queries.Terms) ?? tokens.Take().Value switch
     {
         "create" => Creation(),
         "alter" => Alteration(),
@@ -46,7 +46,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         var last = tokens.Is("comment") ? 2 : 1;
         while (last < 5 && Qualifiers.Contains(tokens[last].Value)) last++;
         var words = Enumerable.Range(0, last + 1).Select(ahead => SqlText.Short(tokens[ahead].Value));
-        var remedy = tokens[last].Value is "role" or "user" or "group" or "privileges" or "policy" ? "use the node's own users and roles" : null;
+        var remedy = tokens[last].Value is "role" or "user" or "group" or "privileges" ? "use the node's own users and roles" : null;
         return PgError.NotServed(string.Join(' ', words).TrimEnd().ToUpperInvariant(), remedy, tokens.At);
     }
 

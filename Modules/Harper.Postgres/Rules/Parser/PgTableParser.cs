@@ -10,11 +10,11 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     private static readonly string[] Copied =
         ["comments", "compression", "constraints", "defaults", "generated", "identity", "indexes", "statistics", "storage"];
 
-    /// <summary>No table has triggers, policies of PostgreSQL's kind or a log to choose, so these steps ask for what holds already.</summary>
+    /// <summary>No table has triggers or a log to choose, so these steps ask for what holds already.</summary>
     private static readonly string[][] Needless =
     [
-        ["enable", "trigger", "all"], ["enable", "trigger", "user"], ["disable", "trigger", "user"], ["disable", "row", "level", "security"],
-        ["no", "force", "row", "level", "security"], ["set", "logged"], ["set", "unlogged"], ["set", "without", "oids"], ["set", "without", "cluster"],
+        ["enable", "trigger", "all"], ["enable", "trigger", "user"], ["disable", "trigger", "user"],
+        ["set", "logged"], ["set", "unlogged"], ["set", "without", "oids"], ["set", "without", "cluster"],
         ["replica", "identity", "default"], ["replica", "identity", "full"], ["replica", "identity", "nothing"],
     ];
 
@@ -52,6 +52,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     {
         if (StepOfAny() is { } common) return common;
         if (Array.Exists(Needless, words => tokens.Take(words))) return new Ignored();
+        if (PolicyParser.Switch(tokens) is { } security) return security;
         if (tokens.Take("rename", "constraint")) return new RenameConstraint(tokens.Before("to", tokens.Name()), tokens.Name().Value);
         if (tokens.Take("validate", "constraint")) return new ValidateConstraint(tokens.Name());
         if (tokens.Take("alter", "constraint")) return Deferral(tokens.Name());
@@ -107,8 +108,6 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     private void RefuseOtherSteps()
     {
         tokens.Refuse("disable trigger", "to turn foreign keys off, run SET session_replication_role = replica as a super_user");
-        tokens.Refuse("enable row level security", "give the role a rule by row");
-        tokens.Refuse("force row level security", "give the role a rule by row");
         if (tokens.IsAny("enable", "disable", "attach", "detach", "inherit", "no", "of", "not", "set"))
             throw PgError.NotServed(SqlText.Short($"ALTER TABLE with {tokens.Current.Value} {tokens[1].Value}").ToUpperInvariant(), at: tokens.At);
     }

@@ -94,7 +94,10 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
                 tokens.Expect("at", "time", "zone");
                 return new Function(at, "timezone", Above(level), left);
             default:
-                var isWrapped = tokens.Take("operator", "(", "pg_catalog", ".") || tokens.Take("operator", "(");
+                var isWrapped = tokens.Take("operator", "(");
+
+                // A dump qualifies the operators of an extension with its schema.
+                if (isWrapped && tokens.IsAtName) tokens.Before(".", tokens.Name());
                 var sign = tokens.Current.Kind == TokenKind.Symbol && PgLexer.IsSign(tokens.Current.Value[0]) ? tokens.Take().Value : throw tokens.Unexpected();
                 var applied = Applied(left, isWrapped ? tokens.Before(")", sign) : sign, level, at);
                 return level == Level.Comparison && Next() == level && applied is Operator ? throw tokens.Unexpected() : applied;
@@ -149,7 +152,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         var at = tokens.At;
         if (tokens.Take("not")) return new Operator(at, "not", Above(Level.Not));
         if (tokens[1].Kind == TokenKind.Number && !tokens[2].Is("::") && tokens.Take("-")) return Number(at, "-" + tokens.Take().Value);
-        if (tokens.TakeAny("-", "+", "~", "@", "|/", "||/") is { } sign) return new Operator(at, sign, Above(sign is "-" or "+" ? Level.Sign : Level.Other));
+        if (tokens.TakeAny("-", "+", "~", "@", "|/", "||/", "!!") is { } sign) return new Operator(at, sign, Above(sign is "-" or "+" ? Level.Sign : Level.Other));
         for (var value = Primary(at); ;)
         {
             if (tokens.Take("::")) value = PgTypeParser.CastOf(value, tokens);

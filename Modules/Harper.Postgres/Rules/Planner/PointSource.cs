@@ -58,7 +58,8 @@ internal abstract class PointSource
         protected ValueTask<PointRecord> ReadAsync(object?[] row, object value)
         {
             if (statement.Context.Pending.Of(table).Rows is { IsEmpty: false } pending && pending.TryGetValue(value, out var own))
-                return own is { } written ? new(Fill(row, table, written, storedKey: null)) : default;
+                return own is { } written && PolicyFilter.ReadTestOf(table, statement.Context)?.Passes(written) != false
+                    ? new(Fill(row, table, written, storedKey: null)) : default;
             KeyName name;
             try
             {

@@ -48,4 +48,7 @@ internal sealed record TriggerData(string Name, string When, bool IsForEachRow, 
     public object?[]? New { get; init; }
 
     public object?[]? Old { get; init; }
+
+    /// <summary>The columns in the SET list of an UPDATE.</summary>
+    public IEnumerable<string> AssignedColumns { get; init; } = [];
 }

@@ -8,6 +8,8 @@ internal static class BuiltInTriggers
     private static readonly Dictionary<string, (int Oid, Func<TriggerData, WriteTarget, PgContext, object?[]?> Call)> All = new()
     {
         ["suppress_redundant_updates_trigger"] = (1291, SuppressRedundantUpdate),
+        ["tsvector_update_trigger"] = (3752, (data, target, context) => new VectorUpdateTrigger(data, target, context).WithNamedConfiguration()),
+        ["tsvector_update_trigger_column"] = (3753, (data, target, context) => new VectorUpdateTrigger(data, target, context).WithConfigurationOfRow()),
     };
 
     public static bool Has(string name) => All.ContainsKey(name);

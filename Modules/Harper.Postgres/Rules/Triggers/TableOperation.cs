@@ -8,7 +8,7 @@ internal sealed class TableOperation
     /// <param name="assigned">The columns that an UPDATE names.</param>
     public TableOperation(WriteTarget target, TriggerEvents kind, IEnumerable<string> assigned, bool isReplica)
     {
-        (Target, Kind) = (target, kind);
+        (Target, Kind, Assigned) = (target, kind, assigned);
         var table = target.Declaration;
         var enabled = table.AllTriggers.Where(trigger => trigger.FiresOn(kind, isReplica)).ToList();
         if (kind == TriggerEvents.Update && enabled.Exists(trigger => !trigger.Columns.IsEmpty))
@@ -27,6 +27,8 @@ internal sealed class TableOperation
     public WriteTarget Target { get; }
 
     public TriggerEvents Kind { get; }
+
+    public IEnumerable<string> Assigned { get; }
 
     /// <summary>It is the action of a foreign key.</summary>
     public bool IsAction { get; init; }

@@ -29,6 +29,8 @@ internal static class PgCasts
         if (from.Form == PgForm.Record && to.Form == PgForm.Record) return RowCasts.PlaceOf(from, to);
         if (from.Element is { } one && to.Element is { } other) return PlaceOf(one, other);
 
+        if (to == Citext) return CastPlace.Assignment;
+
         // No attribute can be declared as a uuid, so one stands for its text.
         if (to.Category == 'S') return (from.Category == 'S' && to != Letter) || from == Uuid ? CastPlace.Implicit : CastPlace.Assignment;
         if (from.Category == 'S') return to == Regclass ? CastPlace.Implicit : CastPlace.Explicit;
@@ -79,6 +81,8 @@ internal static class PgCasts
         _ when from.HasDomain => Conversion(from.Base, to),
         (PgForm.Record, PgForm.Record) => RowCasts.Conversion(from, to),
         _ when ExpressionTypeCodec.Has(from) || ExpressionTypeCodec.Has(to) => (value, context) => ExpressionTypeCodec.Cast(value, from, to, context),
+        _ when to == Citext && Conversion(from, Text) is var asText =>
+            (value, context) => PgText.Parse(PgValue.Text(asText?.Invoke(value, context) ?? value), to, context),
         (PgForm.Text, PgForm.Text) when from == Bpchar && to != Letter => (value, _) => PgValue.Text(value).TrimEnd(' '),
         (PgForm.Ranked, PgForm.Text) when to != Letter => (value, _) => from.Column!.Descriptor.CastToText(PgValue.Text(value)),
         (PgForm.Text or PgForm.Uuid or PgForm.Json, PgForm.Text) when to != Letter => null,

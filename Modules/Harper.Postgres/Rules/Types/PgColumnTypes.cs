@@ -14,9 +14,9 @@ internal static class PgColumnTypes
 
     /// <summary>PostgreSQL and its common extensions have these, so they are refused as not served, and not as unknown.</summary>
     private static readonly FrozenSet<string> NotServed = (
-        "bit varbit box circle line lseg path point polygon cidr macaddr macaddr8 money timetz tsquery tsvector xml jsonpath pg_lsn xid xid8 cid tid "
+        "bit varbit box circle line lseg path point polygon cidr macaddr macaddr8 money timetz xml jsonpath pg_lsn xid xid8 cid tid "
         + "int4range int8range numrange daterange tsrange tstzrange int4multirange int8multirange nummultirange datemultirange tsmultirange tstzmultirange "
-        + "regconfig regdictionary regoper regoperator regrole regcollation aclitem citext hstore ltree vector geometry geography")
+        + "regdictionary regoper regoperator regrole regcollation aclitem hstore ltree vector geometry geography")
         .Split(' ').ToFrozenSet();
 
     /// <summary>The type of a column that is declared so.</summary>

@@ -23,7 +23,7 @@ internal sealed class IntentPolicy(RowRights rights)
     {
         var catalog = scope.Database.Engine.Catalog;
         if (scope.Caller.Rules is not { } rules || !rules.MayLimit(catalog)) return null;
-        if (catalog.Find(name) is not { } table) return new IntentPolicy(RowRights.None);
+        if (catalog.Find(name) is not { } table) return rules.OnUnknownTable(catalog) is { } none ? new IntentPolicy(none) : null;
         if (rules.On(catalog, table) is not { } rights) return null;
         return ObstacleOf(table, rights) is { } obstacle ? throw PgError.Of("54000", $"the large transaction cannot continue, because {obstacle}")
             : new IntentPolicy(rights);

@@ -88,7 +88,8 @@ internal sealed class TableWriter(StepScope scope, TableOperation operation, Aft
         }
 
         var written = await scope.RunAsync(_target, step => rows.ConvertAll(row =>
-            row.Old is null ? step.Insert(step.Completed(row.New!.Value)) : step.Change(row, operation.IsAction))).ConfigureAwait(false);
+            row.Old is null ? step.Insert(step.Completed(row.New!.Value), isRead: Written is not null)
+            : step.Change(row, operation.IsAction))).ConfigureAwait(false);
         await NoteWrittenAsync(written).ConfigureAwait(false);
     }
 }

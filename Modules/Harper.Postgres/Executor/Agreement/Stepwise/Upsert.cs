@@ -36,7 +36,7 @@ internal sealed class Upsert(StepScope scope, WriteLowering plan, StatementQueri
             if (declared.ObstacleTo(row) is not { } obstacle)
             {
                 if (conflicts is not []) break;
-                inserted.Add(step.Insert(row));
+                inserted.Add(step.Insert(row, isRead: plan.Returning is not null || plan.Change is not null));
                 keys.Add(target.KeyOf(row));
                 continue;
             }

@@ -43,6 +43,8 @@ internal sealed class WriteStep : IDisposable
 
     public PgTable Table => field ??= new(_target.Database, _table, Context.Catalog);
 
+    private RowRights? Policies => field ??= _session.Caller.Rules?.UnderPolicies(_target.Database, _table);
+
     public EncodedRecord WithDefaults(EncodedRecord row) => DefaultValues.Fill(row, _declared, Judge);
 
     /// <summary>A new row with its defaults, its generated values and its key. It has passed NOT NULL and CHECK.</summary>
@@ -56,9 +58,11 @@ internal sealed class WriteStep : IDisposable
         return keyed.Build();
     }
 
-    public RowVersions Insert(EncodedRecord completed)
+    /// <param name="isRead">The statement returns the row.</param>
+    public RowVersions Insert(EncodedRecord completed, bool isRead)
     {
         var change = new RowChange(_table, _target.KeyOf(completed), null, Filled(completed, before: null));
+        Policies?.Check(Table, null, change.After!.Value, isRead);
         var isRandom = _table.PrimaryKey == TableDeclaration.HiddenKey;
         if (!isRandom && Rows.Read(_table, change.Key) is not null) throw Constraints.KeyTaken(_table, change.Key);
         if (!isRandom) Judge.Locks?.AddRow(_table, change.Key, LockMode.ForUpdate, LockPurpose.Insert);
@@ -73,6 +77,7 @@ internal sealed class WriteStep : IDisposable
         var patch = row.New is { } assigned ? Judge.WithGenerated(_declared, row.Old!.Value, assigned) : EncodedRecord.Empty;
         if (row.New is not null && !isAction) patch = Filled(patch, row.Old);
         EncodedRecord? after = row.New is null ? null : RecordBuilder.Overlay(row.Old!.Value, patch, Judge.Shapes);
+        if (after is not null && !isAction) Policies?.Check(Table, row.Old, after.Value);
         if (after is { } whole) Judge.CheckRow(_declared, whole);
         var change = _target.ChangeOf(stored, after) with { Table = _table };
         if (change.MovedFrom is not null)

@@ -25,6 +25,7 @@ internal sealed class DescriptorCodec : PgCodec
     {
         if (stored is not string text) return null;
         if (!column.IsRanked) return text;
+        if (column.Descriptor.HasCostlyRank) return new PgRankedText(text, column);
         return column.RankOf(text) is { } rank ? new PgRankedText(text, rank) : null;
     }
 

@@ -15,6 +15,7 @@ internal sealed class IntegerCodec : PgCodec
     {
         if (long.TryParse(text, CultureInfo.InvariantCulture, out var integer)) return PgValue.Whole(integer, type);
         if (text.Length < 200 && BigInteger.TryParse(text, CultureInfo.InvariantCulture, out _)) throw PgError.OutOfRange(type);
+        if (type == PgType.Regconfig) return (double)TextSearch.SearchConfiguration.Named(text).Oid;
         return type.IsInteger || type == PgType.ObjectId ? throw PgError.BadText(type, text) : (double)context.Catalog.OidOf(text, type);
     }
 
