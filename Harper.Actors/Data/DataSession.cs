@@ -58,6 +58,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>The changes of a schema that the session's transaction has made; null: none. Set before the first read.</summary>
     internal (DatabaseName Database, PendingSchema Changes)? PendingSchema { get; set; }
 
+    /// <summary>The temporary objects of a SQL session; null: none. Set before the first read.</summary>
+    internal (DatabaseName Database, PendingSchema Changes)? TemporarySchema { get; set; }
+
     /// <summary>The newest search of the session; null: none was made.</summary>
     public RecordStream? LastSearch { get; private set; }
 
@@ -73,7 +76,11 @@ public sealed class DataSession : IDisposable, IQueryScope
     }
 
     /// <summary>The present catalog of a database, with the <see cref="PendingSchema"/>.</summary>
-    internal DatabaseCatalog CatalogOf(IDatabaseHandle database) => ChangesOf(database)?.Over(database.Engine.Catalog) ?? database.Engine.Catalog;
+    internal DatabaseCatalog CatalogOf(IDatabaseHandle database)
+    {
+        var catalog = TemporaryOf(database)?.Over(database.Engine.Catalog) ?? database.Engine.Catalog;
+        return ChangesOf(database)?.Over(catalog) ?? catalog;
+    }
 
     /// <summary>One record; null: there is none. Its memory is valid as long as the session.</summary>
     public ValueTask<VisibleRecord?> FindAsync(TableAccess table, KeyName key, CancellationToken cancellation = default)
@@ -485,6 +492,7 @@ public sealed class DataSession : IDisposable, IQueryScope
             view = new IntentView(view, _intentSource ?? view, own.Live);
         }
 
+        if (TemporaryOf(database) is { } temporary) view = new PendingView(view, temporary);
         if (ChangesOf(database) is { } pending) view = new PendingView(view, pending);
         _views[database.Name] = view = Watch?.Over(view) ?? view;
         return _views[database.Name] = SessionView.Of(view, database, this, _access);
@@ -496,6 +504,8 @@ public sealed class DataSession : IDisposable, IQueryScope
             ? moment.ViewOf(database) : ViewOf(database);
 
     private PendingSchema? ChangesOf(IDatabaseHandle database) => PendingSchema is var (name, changes) && name == database.Name ? changes : null;
+
+    private PendingSchema? TemporaryOf(IDatabaseHandle database) => TemporarySchema is var (name, objects) && name == database.Name ? objects : null;
 
     private void CloseViews()
     {

@@ -14,7 +14,7 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
     private readonly LocalNode _node = kennel.Node;
 
     [Theory]
-    [InlineData("CREATE TEMP TABLE t (id int)", "CREATE TEMP TABLE is")]
+    [InlineData("CREATE FOREIGN TABLE t (id int) SERVER s", "CREATE FOREIGN TABLE is")]
     [InlineData("CREATE EXTENSION hstore", "CREATE EXTENSION is")]
     [InlineData("CREATE OR REPLACE FUNCTION f() RETURNS int AS 'SELECT 1' LANGUAGE sql", "CREATE OR REPLACE FUNCTION is")]
     [InlineData("DROP TRIGGER t ON dog", "DROP TRIGGER is")]

@@ -559,7 +559,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [Theory]
     [InlineData("CREATE OR REPLACE TEMP VIEW v AS SELECT 1", "CREATE OR REPLACE TEMP VIEW is")]
     [InlineData("CREATE UNIQUE INDEX ON dog (name)", "defining \"dog\" by SQL")]
-    [InlineData("REFRESH MATERIALIZED VIEW v", "REFRESH MATERIALIZED VIEW")]
+    [InlineData("REASSIGN OWNED BY a TO b", "REASSIGN OWNED")]
     [InlineData("SELECT 1 INTO t", "SELECT INTO")]
     [InlineData("SET client_encoding = 'LATIN1'", "PGCLIENTENCODING=UTF8")]
     [InlineData("SELECT ctid FROM dog", "system column ctid")]

@@ -115,7 +115,7 @@ public sealed record TableDefinition
     internal bool IsOfSql => Declaration is not null || HiddenTables.Has(Name);
 
     /// <summary>Whether every stored value was judged under the column that it has now.</summary>
-    internal bool KeepsItsTypes => IsAgreed && Former.IsEmpty;
+    internal bool KeepsItsTypes => (IsAgreed || Declaration is { IsTemporary: true }) && Former.IsEmpty;
 
     /// <summary>A view reads the stored rows under this definition, without the write intents that it would overlay.</summary>
     internal bool IgnoresIntents { get; init; }

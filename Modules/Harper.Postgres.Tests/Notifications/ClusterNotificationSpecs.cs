@@ -25,6 +25,24 @@ public sealed class ClusterNotificationSpecs(Voters voters) : IClassFixture<Vote
         await leader.StartAgainAsync();
     }
 
+    [Fact]
+    public async Task Refreshes_on_all_nodes_should_leave_a_complete_materialized_view_to_whoever_they_notify()
+    {
+        using var listener = await ListenAsync(voters.Nodes[0]);
+        await listener.AskAsync("CREATE MATERIALIZED VIEW numbers AS SELECT generate_series(1, 50) AS n; CREATE UNIQUE INDEX ON numbers (n)");
+        await Task.WhenAll(voters.Nodes.Select(async node =>
+        {
+            using var probe = await LogInAsync(node.Address);
+            foreach (var mode in (string[])["CONCURRENTLY", "", "CONCURRENTLY"])
+            {
+                var answer = await probe.AskAsync($"REFRESH MATERIALIZED VIEW {mode} numbers; NOTIFY count");
+                Assert.True(answer == "REFRESH MATERIALIZED VIEW; NOTIFY; ready I", probe.Complaint);
+                Assert.Equal("50", await probe.RowsAsync("SELECT count(*) FROM numbers"));
+            }
+        }));
+        Assert.Equal(Enumerable.Repeat("notification other count=", 9), (await listener.ReceiveAsync(9)).Split("; "));
+    }
+
     private static async Task<PgProbe> ListenAsync(LocalNode node)
     {
         var listener = await LogInAsync(node.Address);

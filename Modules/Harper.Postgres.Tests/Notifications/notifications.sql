@@ -38,6 +38,11 @@ CREATE TABLE late (n int UNIQUE DEFERRABLE INITIALLY DEFERRED); NOTIFY a, 'with 
 BEGIN; LISTEN d; NOTIFY a, 'fails at the commit'; INSERT INTO late VALUES (1), (1); COMMIT
 NOTIFY d
 INSERT INTO late SELECT generate_series(1, 10100); NOTIFY a, 'large'
+CREATE FUNCTION tell(text) RETURNS text LANGUAGE sql AS $$NOTIFY a, 'called'; SELECT pg_notify('a', $1); SELECT $1$$
+INSERT INTO task (name) VALUES (tell('p')), (tell('q'))
+CREATE FUNCTION ping(text) RETURNS void LANGUAGE sql AS $$SELECT pg_notify('a', $1)$$; SELECT 1 FROM ping('reads no table')
+DO $$BEGIN LISTEN f; NOTIFY f; BEGIN PERFORM pg_notify('a', 'caught'); RAISE 'x'; EXCEPTION WHEN others THEN NOTIFY a, 'handler'; END; END$$
+WITH gone AS (DELETE FROM task WHERE name = 'p' RETURNING name, pg_notify('a', 'inner')) SELECT pg_notify('a', name) FROM gone
 NOTIFY a, 'too late'; UNLISTEN a
 UNLISTEN unknown
 UNLISTEN *; LISTEN e; NOTIFY e; NOTIFY "B"

@@ -67,10 +67,10 @@ internal sealed class StatementCache(IDatabaseDirectory databases, long maxBytes
         return Add(text, statement: null, 2L * text.Length);
     }
 
-    /// <summary>Returns null if the statement is not cached, or the transaction has a schema of its own.</summary>
+    /// <summary>Returns null if the statement is not cached, or the session has uncommitted DDL or temporary objects.</summary>
     public CachedStatement? Find(PgPrepared prepared, PgSession session, PgSettings settings)
     {
-        if (prepared.Cached is null || session.Transaction.Pending.Schema is not null || !settings.HasRowSecurity) return null;
+        if (prepared.Cached is null || session.Transaction.Pending is not { Schema: null, Temporary: null } || !settings.HasRowSecurity) return null;
         if (prepared.Cached.IsEvicted) prepared.Cached = Add(prepared.Statement, prepared.Statement);
         return prepared.Cached!.VariantFor(new BindingScope(SchemaVersion(), session.Caller.Sight, settings), prepared.Types);
     }

@@ -98,6 +98,8 @@ internal sealed class PgCommands(PgSession session, PgReplies replies, bool isLa
 
         if (tag is "DISCARD ALL" or "RESET") ResetAll();
         if (tag is "DISCARD ALL") session.Notifications.Run(new NotificationCommand("UNLISTEN", null));
+        if (tag is "DISCARD ALL" or "DISCARD TEMP" && _transaction.Pending.Temporary is not null)
+            _transaction.Define(_transaction.Pending with { Temporary = null });
         if (tag is "DISCARD ALL") _transaction.Locks.ReleaseAllOfSession();
         if (tag is "DISCARD ALL" or "DISCARD SEQUENCES") _transaction.Sequences.Discard();
         if (tag is "DISCARD ALL" or "DEALLOCATE ALL") session.ForgetAll();

@@ -190,8 +190,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public SqlHost HostOf(string text, CancellationToken cancellation)
     {
-        var host = SqlHost.Of(text, null, parts.Data, Caller, parts.Sql);
-        host.Session.PendingSchema = Transaction.Pending.Schema;
+        var host = TransactionHosts.Open(parts, Caller, text, Transaction.Pending);
         host.Session.Snapshot = Transaction.Isolation?.Snapshot.Share();
         host.Begin(cancellation);
         return host;

@@ -108,7 +108,12 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
             if (_uncommitted.TryGetValue(sequence.Id, out var counter)) yield return counter.ToWrite(sequence);
     }
 
-    public void EndTransaction() => _uncommitted.Clear();
+    /// <param name="temporary">Its sequences go on counting in the session.</param>
+    public void EndTransaction(DatabaseSchema? temporary)
+    {
+        foreach (var id in _uncommitted.Keys)
+            if (temporary?.HasSequenceWithId(id) != true) _uncommitted.Remove(id);
+    }
 
     /// <summary>DISCARD SEQUENCES.</summary>
     public void Discard()

@@ -126,6 +126,7 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
     /// <summary>A counter that is set wrongly stops all inserts, so only a caller who could change its column in any row may set it.</summary>
     private bool MaySet(PgSequence sequence, PgCatalog catalog) => catalog.Sight.SuperUser || (
         from declared in catalog.SchemaOf(sequence.Home.Database).Tables
+        where !declared.IsTemporary || sequence.IsInTemporarySchema
         from column in declared.Columns
         where column.Sequence == sequence.StoredName || (sequence.Declared.Owner is { } owner && owner.Table == declared.Name && owner.Column == column.Name)
         select catalog.Find([new PgName(sequence.Home.Database), new PgName(declared.Name)]) is PgTable table

@@ -16,7 +16,7 @@ namespace Harper.Actors.Postgres;
 /// the transaction, beside its writes (ADR 35).
 /// </summary>
 /// <param name="isLast">No statement follows before the transaction ends by itself.</param>
-internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal portal, bool isLast)
+internal sealed partial class PgDefining(PgSession session, PgReplies replies, PgPortal portal, bool isLast)
 {
     /// <summary>Rewriting so few rows is quick, erases dropped values, and keeps scans on their fast path.</summary>
     private const int MostRewrittenRows = 1000;
@@ -40,8 +40,10 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         await _transaction.Locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), _cancellation).ConfigureAwait(false);
         if (_statement is Maintain maintain) return await MaintainAsync(maintain).ConfigureAwait(false);
         if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", $"cannot execute {_statement.Tag} in a read-only transaction");
+        if (IsOfTemporaryObjects()) return await ChangeTemporaryAsync().ConfigureAwait(false);
         if (await OpenDatabaseAsync().ConfigureAwait(false) is not { } database) return _statement.Tag;
         PolicyEdits.CheckRoles(_statement, id => session.Parts.Roles().Any(role => role.Allows.Id == id));
+        if (_statement is MaterializedViewDefinition view) return await MaterializeAsync(database, view).ConfigureAwait(false);
         if (_statement is CreateIndex index && isLast && !_transaction.IsInBlock && !_transaction.Pending.HasChanges)
         {
             await new PgIndexCreation(session, this, database, index).RunAsync(_cancellation).ConfigureAwait(false);
@@ -70,6 +72,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             };
             edit(draft);
             TypePropagation.Apply(draft);
+            TemporaryDefinitions.Check(draft, _statement);
             ExportConflicts.Warn(draft);
             WarnOfWiderGrants(database, draft);
             RenameInPlace(database, draft);
@@ -79,8 +82,9 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
                 throw PgError.NotServed($"{feature} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             if (rows.FirstExtendedFeature is { } extended && !session.Parts.Data.AllKnowExtendedSchemas)
                 throw PgError.NotServed($"{extended} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
-            if (rows.Names.Any()) _transaction.Pending.AdmitDefinition(database.Name);
-            if (await LockAsync(database.Name, rows, cancellation).ConfigureAwait(false)) continue;
+            var isPermanent = !rows.Names.All(draft.IsTemporary);
+            if (isPermanent) _transaction.Pending.AdmitDefinition(database.Name);
+            if (isPermanent && await LockAsync(database.Name, rows, cancellation).ConfigureAwait(false)) continue;
             if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, cancellation).ApplyAsync(rows).ConfigureAwait(false);
             foreach (var (state, words) in draft.Notices) Tell(state, words);
             return _statement is CreateTableAs { HasData: true } create && rows.Changed is not []
@@ -90,7 +94,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
 
     private async Task<string> MaintainAsync(Maintain maintain)
     {
-        foreach (var table in TablesToVacuum(maintain))
+        foreach (var table in TablesToVacuum(maintain).Where(table => !table.IsTemporary))
         {
             if (!(session.Caller.SuperUser || session.Caller.Role.MayStructure(table.Database)))
             {
@@ -182,6 +186,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         var wanted = rows.Names.Select(name => WantedLock.OfTable(database, new TableName(name), mode))
             .Concat(rows.Related.Select(name => WantedLock.OfTable(database, new TableName(name), ofParents)))
             .Concat(rows.Sources.Select(name => WantedLock.OfTable(database, new TableName(name), LockMode.AccessShare)))
+            .Where(one => _transaction.Pending.Temporary is null || !TemporaryObjects.HasPrefix(one.Name.Table))
             .Where(_held.Add).ToList();
         return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, cancellation).ConfigureAwait(false);
     }

@@ -46,7 +46,7 @@ internal sealed class PgIndexCreation(PgSession session, PgDefining defining, ID
 
     private void Declare(SchemaDraft draft)
     {
-        var before = draft.Table(statement.Table);
+        var before = draft.TableOrMaterializedView(statement.Table);
         Definitions.Apply(draft, statement);
         _table = before.Name;
         _index = draft.Table(_table).Indexes.ElementAtOrDefault(before.Indexes.Length);

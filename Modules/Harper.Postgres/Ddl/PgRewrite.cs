@@ -1,4 +1,3 @@
-using Harper.Actors.Agreement;
 using Harper.Actors.Data;
 using Harper.Core.Agreement;
 using Harper.Core.Constraints;
@@ -44,7 +43,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var constraints = new PgConstraints(session.Parts, _database, _transaction.ContextOf(host));
         var validation = new RowValidation(draft, rows, constraints.Rows, engine.Catalog.Schema, version);
-        var changes = validation.Run(pending.Schema!.Value.Changes);
+        var changes = validation.Run(pending.Schema?.Changes ?? PendingSchema.None);
         var now = (session.Parts.Sql.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
         _transaction.Define(pending.Under(_database, changes.WithValidationTime(now), []));
     }
@@ -66,6 +65,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         var changes = pending.Schema?.Changes ?? PendingSchema.None;
         foreach (var (to, from) in draft.OldNames) changes = changes.HavingRenamed(from, to);
         foreach (var change in rows.Defaulted) await StoreDefaultsAsync(change).ConfigureAwait(false);
+        var temporary = new TemporaryRewrite(session);
         foreach (var change in rows.Rewritten)
         {
             var life = change.Before!.Life;
@@ -75,13 +75,21 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
                 continue;
             }
 
+            if (change.After.IsTemporary)
+            {
+                await CopyAsync(change, (row, _) => temporary.AddAsync(change.After.Name, row)).ConfigureAwait(false);
+                draft.Put(change.After.Emptied());
+                continue;
+            }
+
             var stage = _transaction.BeginStage(_database, change.After, session.Caller);
-            await CopyAsync(change, stage).ConfigureAwait(false);
+            await CopyAsync(change, stage.AddAsync).ConfigureAwait(false);
             draft.Put(await stage.FinishAsync().ConfigureAwait(false));
             if (life.Began != 0) changes = changes.HavingRead(life.Table, stage.ReadAt);
         }
 
         _transaction.Define(pending.Under(_database, changes.With(draft.Before, draft.Schema), rows.Folded));
+        temporary.Finish(_database, statement, cancellation);
     }
 
     private async Task StoreDefaultsAsync(TableChange change)
@@ -104,7 +112,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         }
     }
 
-    private async Task CopyAsync(TableChange change, TableStage stage)
+    private async Task CopyAsync(TableChange change, Func<EncodedRecord, double?, ValueTask> add)
     {
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var table = (PgTable)_transaction.ContextOf(host).Catalog.Find([new PgName(_database.Value), new PgName(change.Before!.Name)])!;
@@ -124,7 +132,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         {
             var calls = new SequenceCalls(session, mayWrite: true);
             var computed = await calls.RunAsync(() => ComputeAsync(calls), cancellation).ConfigureAwait(false);
-            foreach (var (row, expiresAt) in computed.Zip(expiries)) await stage.AddAsync(row, expiresAt).ConfigureAwait(false);
+            foreach (var (row, expiresAt) in computed.Zip(expiries)) await add(row, expiresAt).ConfigureAwait(false);
             (done, batch, expiries, bytes) = (done + batch.Count, [], [], 0);
 
             // A rewrite takes as long as its table is large, so only each batch has a deadline.

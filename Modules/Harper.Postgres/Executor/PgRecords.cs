@@ -341,10 +341,10 @@ internal sealed class PgRecords(
             throw PgError.Of("54000", $"a transaction has at most {limits.MaxTransactionRecords} writes: {PgError.AdviceForLargeWrites}");
         Pending.Admit(_table);
         var filled = access.Filled(write, before, data.Caller.Rules);
-        var (after, bytes) = (write.Mode == WriteMode.Delete ? default(EncodedRecord?) : After(before, filled.Value), Pending.Bytes);
+        var (after, bytes) = (write.Mode == WriteMode.Delete ? default(EncodedRecord?) : After(before, filled.Value), Pending.BytesWithTemporary);
         Pending = Pending.With(_table, key, after, write, sent);
         var shown = plan.Returning is null ? EncodedRecord.Empty : after ?? before!.Value;
-        lowering.Run.Hold(Pending.Bytes - bytes + shown.Values.Length);
+        lowering.Run.Hold(Math.Max(0, Pending.BytesWithTemporary - bytes) + shown.Values.Length);
         if (before is null && plan.Change is not null) _met.TryAdd(key, _met.Count);
         plan.Written.Add(new RowAtHand(shown, row) { Existed = before is not null || _moved is not [] });
     }

@@ -84,7 +84,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public PendingRows Pending => _now.Pending;
 
-    public long Bytes => Pending.Bytes + Pending.Deferred.TriggerBytes + _repeatedBytes + PendingNotifications.MemoryBytes;
+    public long Bytes => Pending.BytesWithTemporary + Pending.Deferred.TriggerBytes + _repeatedBytes + PendingNotifications.MemoryBytes;
 
     /// <summary>False: it ends with its query, or at the next Sync.</summary>
     public bool IsInBlock { get; set; }
@@ -158,7 +158,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         (_now, _began, _repeated, _repeatedBytes, IsInBlock, HasFailed) = (_before, null, [], 0, false, false);
         _savepoints.Clear();
         Locks.EndTransaction();
-        Sequences.EndTransaction();
+        Sequences.EndTransaction(Pending.Temporary?.Schema);
         Large.Dispose();
         Isolation?.Dispose();
         (Isolation, HasQueried) = (null, false);
@@ -192,7 +192,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     {
         await Large.SpillIfFullAsync(write.Caller, isSavepoint: false, cancellation).ConfigureAwait(false);
         var notifications = PendingNotifications;
-        var isAlone = isLast && !IsInBlock && !Pending.HasChanges && notifications.IsEmpty && !Settings.ReadsOneMoment;
+        var isAlone = isLast && !IsInBlock && Pending is { HasChanges: false, Temporary: null } && notifications.IsEmpty && !Settings.ReadsOneMoment;
         PendingRows pending;
         PgWritten told;
         try
@@ -211,6 +211,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         }
 
         if (ReferenceEquals(told, PgWritten.NeedsSteps)) return await write.RunStepwiseAsync(cancellation).ConfigureAwait(false);
+        if (!ReferenceEquals(pending.Temporary, Pending.Temporary)) _repeated = null;
         _now = _now with { Pending = pending };
         if (_repeated?.Count == MostRepeated || !pending.UncheckedTables.IsEmpty) _repeated = null;
         if (!ReferenceEquals(notifications, PendingNotifications)) _repeated = null;
@@ -259,7 +260,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
             if ((channels = PendingNotifications.Channels) is not null) await Notifications!.PrepareListeningAsync(channels).ConfigureAwait(false);
             if (Pending.HasChanges || !PendingNotifications.Outgoing.IsEmpty) await CommitChangesAsync(caller).ConfigureAwait(false);
             committed = channels;
-            _before = new State(PendingRows.None, _now.Lasting, _now.Lasting);
+            _before = new State(Pending.AfterCommit(), _now.Lasting, _now.Lasting);
         }
         finally
         {
@@ -334,7 +335,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>If each write gives the answer that the client has, it is as if they had waited for a lock until now.</summary>
     private async Task<PendingRows> AgainAsync()
     {
-        var pending = PendingRows.None;
+        var pending = _before.Pending;
         foreach (var (write, told) in _repeated ?? throw Overtaken())
         {
             (pending, var now) = await write.RunAsync(pending, isAlone: false, default).ConfigureAwait(false);

@@ -35,7 +35,7 @@ internal sealed class StatementRunner(PgSession session)
                 var written = await _transaction.WriteAsync(write, isLast, cancellation).ConfigureAwait(false);
                 (result.Tag, result.Columns, result.Buffered) = written;
                 result.Streamed = written.Spilled?.ToAsyncEnumerable().GetAsyncEnumerator(CancellationToken.None);
-                if (_transaction.Pending.Count > 0) session.Hold(0);
+                if (_transaction.Pending.BytesWithTemporary > 0) session.Hold(0);
                 return result;
             }
 

@@ -25,6 +25,9 @@ internal sealed class DdlAudit(PgSession session)
         try
         {
             var tag = await running.ConfigureAwait(false);
+
+            // It has changed only temporary objects. CREATE INDEX may have committed by itself.
+            if (session.Transaction.Pending is { Schema: null, Temporary: not null } && statement is not CreateIndex) return tag;
             if (_pending.Count < MaxPending) _pending.Add((audited, session.Transaction.LastSavepoint));
             else _log.Write(audited, AuditOutcome.Unknown);
             return tag;
@@ -101,6 +104,7 @@ internal sealed class DdlAudit(PgSession session)
             CreateDomain create => [create.Name],
             CreateEnum create => [create.Name],
             CreateView create => [create.Name],
+            MaterializedViewDefinition view => [view.Name],
             CreateDatabase create => [[new PgName(create.Name)]],
             RoutineDefinition routine => routine.Targets.ConvertAll(target => target.Path),
             Alter alter => [alter.Name],

@@ -138,6 +138,7 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     public void ReadSnapshotOf(SqlHost owner)
     {
         (_viewOwner, session.ViewOwner, session.PendingSchema) = (owner, owner.Session, owner.Session.PendingSchema);
+        session.TemporarySchema = owner.Session.TemporarySchema;
         owner._viewUsers++;
     }
 

@@ -79,6 +79,8 @@ internal sealed class ConstrainedWrites
     {
         if (row.Table.Name == HiddenTables.Sequences && kind != ChangeKind.Delete && HasEnded(SchemaRow.KeyOf(row.Key)))
             return new(CommitRejection.ConditionFailed, $"The sequence {WriteCondition.StaleRead}");
+        if (write.Source == WriteSource.Client && row.Table.Definition.Declaration is { IsMaterializedView: true, StagedAs: null })
+            return new(CommitRejection.InvalidValue, $"'{write.Table}' is a materialized view, which only REFRESH MATERIALIZED VIEW can change");
         try
         {
             if (write.Source == WriteSource.Client && row.Table.Definition.Declaration is { Triggers: not null }) RefuseTriggers(write, row, kind);

@@ -37,10 +37,15 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public IEnumerable<RoutineDeclaration> Routines => All<RoutineDeclaration>();
 
+    /// <summary>The stored schema to which a session has added its own declarations, or null if this is that schema.</summary>
+    public DatabaseSchema? Stored { get; init; }
+
     private SchemaIndex Index { get; init; } = SchemaIndex.Empty;
 
     /// <summary>The latest edits, by which a schema is compared with one that it was derived from.</summary>
     private Edit? LastEdit { get; init; }
+
+    public bool IsBasedOn(DatabaseSchema? stored) => ReferenceEquals(Stored ?? this, stored);
 
     public TableDeclaration? Table(string name) => Declared.GetValueOrDefault($"table/{name}") as TableDeclaration;
 

@@ -66,7 +66,7 @@ internal static class DeclaredTables
             NestedTypes = spec.NestedTypes,
             Indexes = [],
             Builds = [],
-            AgreedSince = table.Placement.IsByCluster ? AgreedFromStart : 0,
+            AgreedSince = table.Placement.IsByCluster && !table.IsTemporary ? AgreedFromStart : 0,
             Declaration = table,
             IsPending = true,
         };

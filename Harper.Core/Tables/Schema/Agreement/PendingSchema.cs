@@ -77,7 +77,7 @@ internal sealed class PendingSchema
 
         var seen = new DatabaseCatalog(stored.Database, tables.ToFrozenDictionary())
         {
-            Schema = schema,
+            Schema = schema with { Stored = stored.Schema.Stored ?? stored.Schema },
             Hidden = stored.Hidden,
         };
         return (_last = new Overlay(stored, _rows, seen)).Seen;
@@ -126,6 +126,13 @@ internal sealed class PendingSchema
 
     public PendingSchema HavingRenamed(string from, string to) =>
         new(this) { _committedNames = _committedNames.SetItem(to, CommittedNameOf(from)).SetItem(from, null) };
+
+    /// <summary>Takes out the changes to the objects of one schema.</summary>
+    public PendingSchema Without(string prefix, out List<SchemaRow> taken)
+    {
+        taken = [.. _rows.Values.Where(row => row.Key.AsSpan(row.Key.IndexOf('/') + 1).StartsWith(prefix, StringComparison.Ordinal))];
+        return taken is [] ? this : new(this) { _rows = _rows.RemoveRange(taken.Select(row => row.Key)) };
+    }
 
     public PendingSchema With(OwnIntents intents) => new(this) { Intents = intents };
 

@@ -4,6 +4,8 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Schema;
 
+internal enum OnCommitAction : byte { PreserveRows, DeleteRows, Drop }
+
 /// <summary>A table as SQL has declared it.</summary>
 internal sealed record TableDeclaration(string Name) : Declaration(Name)
 {
@@ -35,6 +37,12 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     public RowSecurity? RowSecurity { get; init; }
 
+    /// <summary>Set only for a materialized view, which is unpopulated after WITH NO DATA.</summary>
+    public bool? IsPopulated { get; init; }
+
+    /// <summary>Set only for a temporary table, which is never stored.</summary>
+    public OnCommitAction? OnCommit { get; init; }
+
     public TableLife Life { get; init; } = TableLife.None;
 
     /// <summary>The hidden table that gathers rows for <see cref="Declaration.Name"/>; null: this declares that table itself.</summary>
@@ -49,8 +57,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
         .Concat(Columns.Select(column => column.Default)).SelectMany(RoutineReferences.IdsIn)
         .Concat(Indexes.SelectMany(index => index.Routines ?? []).Select(routine => routine.Id));
 
-    internal override string? ExtendedFeature =>
-        RowSecurity is not null ? "row-level security"
+    internal override string? ExtendedFeature => IsMaterializedView ? "a materialized view"
+        : RowSecurity is not null ? "row-level security"
         : UserTypes.FeatureOf(Columns) ?? TextSearchUse.FeatureOf(Columns, Expressions.Select(expression => expression.Text));
 
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
@@ -58,6 +66,10 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     internal ImmutableArray<TriggerDeclaration> AllTriggers => Triggers ?? [];
 
     internal IEnumerable<CheckDeclaration> OwnChecks => Checks.Where(check => check.Domain is null);
+
+    internal bool IsMaterializedView => IsPopulated is not null;
+
+    internal bool IsTemporary => OnCommit is not null;
 
     internal bool HasGenerated => Columns.Any(column => column.Generated is not null);
 

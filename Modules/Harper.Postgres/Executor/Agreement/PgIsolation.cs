@@ -25,6 +25,7 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
     /// <summary>Refuses a table for which the level cannot hold.</summary>
     public void Admit(PgTable table)
     {
+        if (table.IsTemporary) return;
         if (isSerializable && !table.Definition.IsAgreed) throw LockLowering.NotAgreed(table, "A serializable transaction");
         if (!table.Definition.Allows(TableFeature.Snapshot))
             throw PgError.NotServed($"REPEATABLE READ of the spread table \"{table.Name}\"", "its records lie on several nodes, so use READ COMMITTED");
@@ -47,7 +48,7 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
     /// <param name="spans">Null for the whole table.</param>
     public void NoteSearch(PgTable table, List<ReadSpan>? spans)
     {
-        if (!isSerializable || spans is []) return;
+        if (!isSerializable || spans is [] || table.IsTemporary) return;
         var name = (table.Database, table.Definition.Name);
         if (!_searched.TryGetValue(name, out var known)) known = [];
         known?.UnionWith(spans ?? []);

@@ -34,7 +34,7 @@ internal sealed partial class PgStatementLocks
     private bool TryDefer(List<PgRelation?> relations)
     {
         if (!MayDefer || IsOptimistic || statement.UsesSequences || CallsRoutines || session.Caller.Rules is not null) return false;
-        if (_transaction.Settings.ReadsOneMoment || _transaction.Pending.Schema is not null) return false;
+        if (_transaction.Settings.ReadsOneMoment || _transaction.Pending is not { Schema: null, Temporary: null }) return false;
         if (relations is not [PgTable first, ..] || (statement is PgStatement.Write ? _target is null : !statement.LocksRows)) return false;
         if (!relations.TrueForAll(one => one is PgTable { Definition: { IsAgreed: true, Declaration: not null } } table && table.Database == first.Database))
             return false;

@@ -195,6 +195,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     public void NoteRead(PgTable table)
     {
+        if (!table.IsPopulated) throw PgError.Of("55000", $"materialized view \"{table.Name}\" has not been populated: use REFRESH MATERIALIZED VIEW");
         _transaction.Isolation?.Admit(table);
         if (!_isByKey) _transaction.Isolation?.NoteSearch(table, _spans);
     }
@@ -412,5 +413,5 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         .Any(rows => Host.Session.HasChanged(rows.Key.Database, new TableName(rows.Key.Table), rows.Select(row => row.Key)));
 
     private bool HasNewSchema(WriteLowering plan) => _transaction.Pending.Schema is null
-        && !ReferenceEquals(plan.Schema, session.Parts.Data.Databases.Find(plan.Table.Database)?.Engine.Catalog.Schema);
+        && !plan.Schema.IsBasedOn(session.Parts.Data.Databases.Find(plan.Table.Database)?.Engine.Catalog.Schema);
 }

@@ -48,6 +48,7 @@ internal static class PgTableLocking
         foreach (var written in statement.Targets)
         {
             var relation = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path);
+            if (relation.IsInTemporarySchema) continue;
             if (relation is PgTable known && !IsAllowed(known)) throw PgError.Of("42501", $"permission denied for table {known.Name}");
             if (relation is PgTable { Definition.IsAgreed: true } table) tables.Add(table);
             else if (statement.Mode != LockMode.AccessShare)

@@ -14,7 +14,7 @@ internal static class ReplicaRole
     /// <param name="isLoad">The write is a large load, whose foreign keys the session does not check.</param>
     public static PendingRows NoteWrite(PgSession session, PgSettings settings, PendingRows pending, PgTable table, DatabaseSchema schema, bool isLoad)
     {
-        if (!(settings.IsReplica || isLoad) || table.Definition.Declaration is not { } declared) return pending;
+        if (!(settings.IsReplica || isLoad) || table.Definition.Declaration is not { IsTemporary: false } declared) return pending;
         if (declared.ForeignKeys is [] && !schema.ReferencesTo(declared.Name).Any()) return pending;
         if (settings.IsReplica) RefuseUnsupported(session, table);
         pending = settings.IsReplica ? pending with { UncheckedTables = pending.UncheckedTables.Add(declared.Name) }

@@ -13,8 +13,7 @@ internal static class WholeTable
 {
     public static SqlHost OpenHost(PgSession session, PgStatement statement, CancellationToken cancellation)
     {
-        var host = SqlHost.Of(statement.Text, null, session.Parts.Data, new Caller(session.Caller.User, SuperUser: true), session.Parts.Sql);
-        host.Session.PendingSchema = session.Transaction.Pending.Schema;
+        var host = TransactionHosts.Open(session.Parts, new Caller(session.Caller.User, SuperUser: true), statement.Text, session.Transaction.Pending);
         host.Begin(cancellation);
         return host;
     }

@@ -133,7 +133,7 @@ internal sealed class WriteDependencies : IDisposable
     {
         if (_context.Pending.Schema is not null) return false;
         var used = HasTransactionSnapshot ? _checked.Schema : _schema ?? _checked.Schema;
-        return !ReferenceEquals(used, _host.Session.Access.Databases.Find(Locks.Database)?.Engine.Catalog.Schema);
+        return !used.IsBasedOn(_host.Session.Access.Databases.Find(Locks.Database)?.Engine.Catalog.Schema);
     }
 
     private SessionRows RowsOf(DataSession session) => new(Locks.Database, _context, session, sequences: null, mostWrites: 0);

@@ -48,6 +48,8 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
             if (isOptional) throw PgError.Of(PgError.NotServedState, $"{_first.Words} cannot be applied to the nullable side of an outer join");
             var use = from.Uses.Find(one => ReferenceEquals(one.Written, leaf) && sources.Exists(source => source.Alias == one.Use.Alias)).Use
                 ?? throw PgError.NotServed($"{_first.Words} of a sub-select, a view or a nested join", "name the tables to lock with OF", leaf.At);
+            if (use.Table.IsTemporary) continue;
+            if (use.Table.IsMaterializedView) throw PgError.Of("42809", $"cannot lock rows in materialized view \"{use.Table.Name}\"");
             if (!use.Table.Definition.IsAgreed) throw NotAgreed(use.Table, _first.Words);
             if (!use.Table.Permission.Granted.HasFlag(Grants.Update)) throw use.Denied();
             _tables.Add((use.Table, clauses.Max(clause => clause.Mode)));

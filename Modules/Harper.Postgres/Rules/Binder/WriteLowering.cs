@@ -34,6 +34,7 @@ internal sealed class WriteLowering
 
         Table = (catalog.Find(write.Table.Path) ?? throw catalog.Missing(write.Table.Path, write.Table.At)) as PgTable
             ?? throw PgError.NotServed(catalog.Find(write.Table.Path) is CatalogTable ? "writing to the catalog" : "writing to a view or a sequence");
+        if (Table.IsMaterializedView && !write.IsRefresh) throw PgError.Of("42809", $"cannot change materialized view \"{Table.Name}\"");
         var (returned, others) = (new TableUse(Table, statement), PgNamespace.None);
         if (write is PgStatement.Change change) others = Lower(change, returned);
         else if (write is PgStatement.Insert insert) Lower(insert);

@@ -30,6 +30,7 @@ internal sealed class Dependencies(PgCatalog catalog)
         PgUserType type => [InSchema(type), .. OfArray(type.Type), .. OnTypes(type, type.Declared)],
         PgUserType.Relation relation => [Row(relation, Internal, relation.Owner), .. OnColumnTypes(relation)],
         PgUserType.Check check => [Row(check, Automatic, check.Owner)],
+        PgTable { IsMaterializedView: true } table => Of(MaterializedViews.ViewOf(table, catalog)!),
         PgTable table => [InSchema(table), .. OnColumnTypes(table), .. OfRowType(table)],
         PgView view => [InSchema(view), .. OnColumnTypes(view), .. OfRowType(view), .. OfRule(view)],
         PgSequence sequence => [InSchema(sequence), .. OnOwner(sequence)],

@@ -67,6 +67,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public string UsualName => HasTwoNames && (Within == settings.Database || IsForDump
         || Array.Find(settings.Path, name => name == PublicName || name == settings.Database) == PublicName) ? PublicName : settings.Database;
 
+    public bool HasTemporary => SchemaOf(settings.Database).InnerSchema(TemporaryObjects.Prefix) is not null;
+
     /// <summary>A dump empties the search path.</summary>
     public bool IsForDump => settings.Path is [""];
 
@@ -156,8 +158,10 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         FindUsual(path) ?? SchemasOf(path).Select(home => Find(home.Database, home.Stored(path[^1]))).FirstOrDefault(found => found is not null);
 
     /// <summary>The schemas in which a name is sought, in their order. A stored name, as stored texts have them, needs no search path.</summary>
-    public IEnumerable<PgHome> SchemasOf(PgName[] path) => _home is not null && path is [_] or [.., { Value: PublicName }, _] ? [new(Own), new(_home)]
-        : path.Length == 1 ? (HomeOf(settings.Database, path[0].Value).Prefix is "" ? Path : [new(settings.Database)]).Prepend(new(Own))
+    /// <param name="forCreation">The temporary schema counts only if the search path names it.</param>
+    public IEnumerable<PgHome> SchemasOf(PgName[] path, bool forCreation = false) =>
+        _home is not null && path is [_] or [.., { Value: PublicName }, _] ? [new(Own), new(_home)]
+        : path.Length == 1 ? (HomeOf(settings.Database, path[0].Value).Prefix is "" ? SearchPath(forCreation) : [new(settings.Database)]).Prepend(new(Own))
         : path.Length > 3 || (path.Length == 3 && path[0].Value != settings.Database)
             ? throw PgError.NotServed("a reference to another database", "write database.table")
         : SchemaOf(path[^2]) is { } schema ? [schema] : [];
@@ -281,6 +285,12 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private static bool IsOfNode(DatabaseCatalog catalog) => catalog.Database.Value is "system" or "hdb_mqtt" or "hdb_access";
 
+    private IEnumerable<PgHome> SearchPath(bool forCreation)
+    {
+        var temporary = new PgHome(settings.Database, TemporaryObjects.Prefix);
+        return forCreation || !HasTemporary || Path.Contains(temporary) ? Path : Path.Prepend(temporary);
+    }
+
     private string ShownName(string schema) => PgNames.Quoted(ListedName(schema));
 
     private PgType? TypeNamed(string text)
@@ -293,6 +303,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     /// <summary>Programs take <c>public</c> for granted, so it stands for the database of the connection.</summary>
     private PgHome? SchemaOf(PgName name) => name.Value is Own or Standard ? new(name.Value)
+        : name.Value == TemporaryObjects.Alias && HasTemporary ? new(settings.Database, TemporaryObjects.Prefix)
         : name.Value != settings.Database && name.Value != PublicName && InnerOf(name.Value) is { } inner ? new(settings.Database, inner.Name)
         : name.Among(Seen, catalog => catalog.Database.Value) is [var only] ? new(only.Database.Value)
         : name.Value == PublicName ? new(settings.Database) : null;
@@ -302,6 +313,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     {
         if (_home is not null || path is not [{ Value: var name }] || settings.Path is not [var first, ..] || first != settings.Database || name.Contains('.'))
             return null;
+        if (HasTemporary) return null;
         foreach (var catalog in Seen)
         {
             if (catalog.Database.Value != first || catalog.Schema.Table(name) is null || CatalogTable.Find(Own, name) is not null) continue;
@@ -361,7 +373,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private IEnumerable<PgObject> ObjectsOf(string schema)
     {
         var tables = DefinitionsOf(schema).Select(table => TableOf(schema, table)).OrderBy(table => table.StoredName, StringComparer.Ordinal).ToList();
-        var others = SchemaOf(schema).Views.Concat<Declaration>(SchemaOf(schema).Sequences);
+        var others = SchemaOf(schema).Views.Where(view => MaterializedViews.OwnerOf(view.Name) is null).Concat<Declaration>(SchemaOf(schema).Sequences);
         return WithParts(schema, tables, others.Select(other => OtherOf(schema, other.Name)).OfType<PgRelation>());
     }
 
@@ -369,6 +381,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         owner.IsType && SchemaOf(owner.Database).FindType(owner.StoredName) is TypeDeclaration type
             ? new PgUserType(HomeOf(owner.Database, type.Name), type).WithParts()
         : owner.IsType ? [EnumOf(owner.Database, SchemaOf(owner.Database).Enum(owner.StoredName)!)]
+        : MaterializedViews.OwnerOf(owner.StoredName) is not null ? []
         : FindExactly(owner.Database, owner.StoredName) is { } table ? WithParts(owner.Database, [table], [])
         : (CatalogTable.Find(owner.Database, owner.StoredName) ?? OtherOf(owner.Database, owner.StoredName)) is { } other ? [other] : []);
 

@@ -19,13 +19,13 @@ internal static class PgCatalogFunctions
         Strict("current_database current_catalog", "> name", a => a.Context.Settings.Database),
         Strict("current_schema", "> name", a => a.Context.Catalog.NamesOfPath.FirstOrDefault()),
         Strict("current_schemas", "bool > _name", a =>
-            a[0] is true ? a.Context.Catalog.NamesOfPath.Prepend(PgCatalog.Own).Distinct() : a.Context.Catalog.NamesOfPath),
+            a[0] is true ? ImplicitSchemas(a.Context.Catalog).Union(a.Context.Catalog.NamesOfPath) : a.Context.Catalog.NamesOfPath),
         Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]),
         Lax("set_config", "text text bool > text", a => a.Context.Set!(a.Text(0), a[1] as string, a[2] is true)) with { Volatility = Volatility.Volatile },
         .. NotificationFunctions.All,
         Strict("pg_backend_pid", "> int4", a => a.Context.Settings.ProcessId),
         Strict("pg_is_in_recovery pg_is_wal_replay_paused", "> bool", _ => false),
-        Strict("pg_my_temp_schema", "> oid", _ => 0),
+        Strict("pg_my_temp_schema", "> oid", a => a.Context.Catalog.HasTemporary ? PgCatalog.OidOf(TemporaryObjects.SchemaName) : 0),
         Strict("pg_is_other_temp_schema pg_relation_is_publishable", "oid > bool", _ => false),
         Strict("pg_advisory_unlock_all", "> void", _ => ""),
         Strict("pg_client_encoding getdatabaseencoding", "> name", _ => "UTF8"),
@@ -83,7 +83,8 @@ internal static class PgCatalogFunctions
             (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgConstraint)?.Definition(a.Context, isPretty: a[1] is true)
             ?? (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgUserType.Check)?.Definition(a.Context, isPretty: a[1] is true)),
         Strict("pg_get_expr", "text oid bool? > text", a => ExpressionTree.Print(a.Text(0), a.Context, isPretty: a[2] is true)),
-        Strict("pg_get_viewdef", "regclass any? > text", a => RelationOf(a, 0) is PgView view ? ViewPrinter.Print(view, a.Context) : null),
+        Strict("pg_get_viewdef", "regclass any? > text", a =>
+            MaterializedViews.ViewOf(RelationOf(a, 0), a.Context.Catalog) is { } view ? ViewPrinter.Print(view, a.Context) : null),
         Strict("pg_get_ruledef", "oid bool? > text", a => RelationOf(a, 0) is PgView view && ViewPrinter.Print(view, a.Context) is { } query
             ? $"CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {a.Context.Catalog.NameOf(view, isShort: true)} DO INSTEAD {query}" : null),
         Strict("pg_get_serial_sequence", "text text > text", a => SerialOf(RelationOf(a, 0), a.Text(1), a.Context.Catalog)),
@@ -106,6 +107,8 @@ internal static class PgCatalogFunctions
             a.Context.Catalog.Schemas.Any(schema => Names(a, Own(a, a.Count - 2), schema)
                 && Wanted(a).Any(word => word is "usage" or "connect" || (word == "create" && MayCreateIn(schema, a.Context.Catalog))))),
     ]);
+
+    private static string[] ImplicitSchemas(PgCatalog catalog) => catalog.HasTemporary ? [TemporaryObjects.SchemaName, PgCatalog.Own] : [PgCatalog.Own];
 
     private static bool MayCreateIn(string schema, PgCatalog catalog) => catalog.SchemasOf([new(schema), default]).Any(home =>
         home.Database is not (PgCatalog.Own or PgCatalog.Standard) && (catalog.Sight.SuperUser || catalog.Sight.MayStructure(new(home.Database))));

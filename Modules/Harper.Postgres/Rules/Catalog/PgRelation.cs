@@ -14,6 +14,8 @@ internal abstract class PgObject(PgHome home, string key)
 
     public string Schema => home.Schema;
 
+    public bool IsInTemporarySchema => home.Prefix == TemporaryObjects.Prefix;
+
     /// <summary>It follows from the name, so that every node gives the same.</summary>
     public long Oid { get => field == 0 ? HashedOid : field; set; }
 
@@ -90,6 +92,7 @@ internal sealed class PgSequence(PgHome home, SequenceDeclaration declared) : Pg
     public bool Allows(Grants needed, PgCatalog catalog) => catalog.Sight.SuperUser || catalog.SchemaOf(Home.Database).TablesDrawingFrom(StoredName)
         .Append(catalog.SchemaOf(Home.Database).Table(declared.Owner?.Table ?? "")).OfType<TableDeclaration>()
         .Where(table => table.Name == declared.Owner?.Table || table.Columns.Any(column => column.Sequence == StoredName))
+        .Where(table => !table.IsTemporary || IsInTemporarySchema)
         .Any(table => catalog.Sight.On(new DatabaseName(Home.Database), new TableName(table.Name)).Granted.HasFlag(needed));
 
     public OperationError Denied() => PgError.Of("42501", $"permission denied for sequence {Name}");

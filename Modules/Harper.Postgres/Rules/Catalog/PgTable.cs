@@ -45,7 +45,13 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
 
     public List<PgIndex> Indexes => field ??= PgIndex.AllOf(this);
 
-    public override string Kind => "r";
+    public bool IsTemporary => definition.Declaration is { IsTemporary: true };
+
+    public bool IsMaterializedView => definition.Declaration is { IsMaterializedView: true };
+
+    public bool IsPopulated => definition.Declaration?.IsPopulated != false;
+
+    public override string Kind => IsMaterializedView ? "m" : "r";
 
     public override string? Comment => definition.Declaration?.Comment;
 

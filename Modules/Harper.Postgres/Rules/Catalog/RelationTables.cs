@@ -24,9 +24,9 @@ internal static class RelationTables
             OidOf(schema), schema, all.Catalog.ListedName(schema) == PublicName ? RightsOnPublic(all.Settings.User) : null)))
         { Oid = Dependencies.Schemas },
         new("pg_class", "*oid *relname:name *relnamespace *reltype reloftype relowner:oid=10 *relam relfilenode reltablespace relpages:int4 "
-            + "*reltuples:float4 relallvisible:int4 reltoastrelid *relhasindex:bool relisshared:bool relpersistence:char=p *relkind:char "
+            + "*reltuples:float4 relallvisible:int4 reltoastrelid *relhasindex:bool relisshared:bool *relpersistence:char *relkind:char "
             + "*relnatts:int2 *relchecks:int2 *relhasrules:bool *relhastriggers:bool relhassubclass:bool *relrowsecurity:bool *relforcerowsecurity:bool "
-            + "relispopulated:bool=t *relreplident:char relispartition:bool relrewrite relfrozenxid relminmxid relacl:_text reloptions:_text "
+            + "*relispopulated:bool *relreplident:char relispartition:bool relrewrite relfrozenxid relminmxid relacl:_text reloptions:_text "
             + "relpartbound:text",
             all => Classes(all.Catalog))
         { Oid = Dependencies.Relations },
@@ -47,7 +47,7 @@ internal static class RelationTables
             let options = one.Declared
             select Row(one.Oid, one.Type.Oid, options.Start, options.Increment, options.Most, options.Least, options.Cache, options.Cycles)),
         new("pg_rewrite", "*oid rulename:name=_RETURN *ev_class ev_type:char=1 ev_enabled:char=O is_instead:bool=t",
-            all => all.Catalog.Relations.OfType<PgView>().Select(view => Row(view.Oid, view.Oid)))
+            all => all.Catalog.Relations.Where(HasRule).Select(view => Row(view.Oid, view.Oid)))
         { Oid = Dependencies.Rules },
     ];
 
@@ -88,7 +88,7 @@ internal static class RelationTables
     private static CatalogTable[] Overviews =>
     [
         new("pg_tables", "*schemaname:name *tablename:name *tableowner:name tablespace:name *hasindexes:bool hasrules:bool hastriggers:bool *rowsecurity:bool",
-            all => all.Catalog.Tables.Select(one => Row(one.Schema, one.Name, all.Settings.User, one.Indexes.Count > 0,
+            all => all.Catalog.Tables.Where(one => !one.IsMaterializedView).Select(one => Row(one.Schema, one.Name, all.Settings.User, one.Indexes.Count > 0,
                 PgPolicy.SecurityOf(one) is { IsEnabled: true }))),
         new("pg_indexes", "*schemaname:name *tablename:name *indexname:name tablespace:name *indexdef:text",
             all => all.Catalog.Indexes.Select(one => Row(one.Schema, one.Table.Name, one.Name, one.Definition(all)))),
@@ -140,6 +140,8 @@ internal static class RelationTables
     private static string Right(string holder, string letters, string owner) =>
         $"{(holder is "" ? "" : PgNames.Quoted(holder))}={letters}/{PgNames.Quoted(owner)}";
 
+    private static bool HasRule(PgRelation relation) => relation is PgView or PgTable { IsMaterializedView: true };
+
     private static IEnumerable<object?[]> Classes(PgCatalog catalog)
     {
         var checks = catalog.Constraints.OfType<PgConstraint.Check>().ToLookup(PgRelation (check) => check.Table);
@@ -147,12 +149,12 @@ internal static class RelationTables
         // PostgreSQL keeps foreign keys by triggers, so tools look for them only in tables that have some.
         var related = catalog.Constraints.OfType<PgConstraint.ForeignKey>().Select(PgRelation (key) => key.Table).ToHashSet();
         return catalog.Relations.Select(one => Row(
-            one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind == "r" ? Heap : 0,
-            (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.Kind,
-            (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), one is PgView,
+            one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind is "r" or "m" ? Heap : 0,
+            (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.IsInTemporarySchema ? "t" : "p", one.Kind,
+            (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), HasRule(one),
             related.Contains(one) || (one is PgTable table && catalog.Index.IsReferenced(table)),
             PgPolicy.SecurityOf(one) is { IsEnabled: true }, PgPolicy.SecurityOf(one) is { IsForced: true },
-            one.Kind == "r" ? "d" : "n"));
+            one is not PgTable { IsPopulated: false }, one.Kind is "r" or "m" ? "d" : "n"));
 
         // Tools tell tables and views from indexes by this.
         static long RowTypeOf(PgRelation one) => one is PgIndex or PgSequence ? 0 : OidOf($"{one.Home.Database}/type/{one.StoredName}");

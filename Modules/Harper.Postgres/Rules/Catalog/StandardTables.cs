@@ -19,7 +19,7 @@ internal static class StandardTables
             all => all.Catalog.Schemas.Select(schema => Row(all.Settings.Database, schema, all.Settings.User))),
         new("tables", $"{Table} *table_type:varchar self_referencing_column_name:name reference_generation:varchar user_defined_type_catalog:name "
             + "user_defined_type_schema:name user_defined_type_name:name *is_insertable_into:varchar is_typed:varchar=NO commit_action:varchar",
-            all => TablesAndViews(all).Select(one => Row([.. NameOf(all, one), one is PgView ? "VIEW" : "BASE TABLE", Word(one is PgTable)]))),
+            all => TablesAndViews(all).Select(one => Row([.. NameOf(all, one), TableTypeOf(one), Word(one is PgTable)]))),
         new("columns", $"{Table} *column_name:name *ordinal_position:int4 *column_default:varchar *is_nullable:varchar *data_type:varchar "
             + "*character_maximum_length:int4 *character_octet_length:int4 *numeric_precision:int4 *numeric_precision_radix:int4 *numeric_scale:int4 "
             + "*datetime_precision:int4 interval_type:varchar interval_precision:int4? character_set_catalog:name character_set_schema:name "
@@ -78,7 +78,10 @@ internal static class StandardTables
 
     private static string Word(bool truth) => truth ? "YES" : "NO";
 
-    private static IEnumerable<PgRelation> TablesAndViews(PgContext all) => all.Catalog.Relations.Where(one => one is PgTable or PgView);
+    private static IEnumerable<PgRelation> TablesAndViews(PgContext all) =>
+        all.Catalog.Relations.Where(one => one is PgTable { IsMaterializedView: false } or PgView);
+
+    private static string TableTypeOf(PgRelation one) => one.IsInTemporarySchema ? "LOCAL TEMPORARY" : one is PgView ? "VIEW" : "BASE TABLE";
 
     private static object?[] NameOf(PgContext all, PgRelation relation) => [all.Settings.Database, relation.Schema, relation.Name];
 

@@ -64,7 +64,7 @@ internal static class SystemTables
         new("pg_event_trigger", "oid evtname:name evtevent:name evtowner evtfoid evtenabled:char evttags:_text"),
         new("pg_foreign_table", "ftrelid ftserver ftoptions:_text"),
         new("pg_inherits", "inhrelid inhparent inhseqno:int4 inhdetachpending:bool"),
-        new("pg_matviews", "schemaname:name matviewname:name matviewowner:name tablespace:name hasindexes:bool ispopulated:bool definition:text"),
+        MaterializedViews.Overview,
         new("pg_partitioned_table", "partrelid partstrat:char partnatts:int2 partattrs:int2vector partclass:oidvector"),
         new("pg_publication",
             "oid pubname:name pubowner puballtables:bool pubinsert:bool pubupdate:bool pubdelete:bool pubtruncate:bool pubviaroot:bool"),

@@ -12,6 +12,7 @@ internal static class Definitions
         RoutineDefinition routine => RoutineEdits.DatabaseOf(routine, catalog),
         CreateIndex create => HomeOf(PgKind.Table, [create.Table], catalog),
         CreateDatabase create => DatabaseEdits.Named(create.Kind, create.Name, catalog),
+        MaterializedViewDefinition.Refresh refresh => HomeOf(PgKind.Table, [refresh.Name], catalog),
         Alter alter => HomeOf(alter.Kind, [alter.Name], catalog),
         Drop drop => HomeOf(drop.Kind, drop.Objects, catalog),
         Truncate truncate => HomeOf(PgKind.Table, truncate.Objects, catalog),
@@ -45,7 +46,7 @@ internal static class Definitions
             case CreateDomain create: new UserTypeEdits(draft).Create(name, create.Definition); break;
             case CreateView create: new ViewEdits(draft).Create(name, create); break;
             case RoutineDefinition routine: new RoutineEdits(draft, routine).Apply(); break;
-            case CreateIndex create: new IndexEdits(draft, draft.Table(create.Table).Name).Create(create); break;
+            case CreateIndex create: new IndexEdits(draft, draft.TableOrMaterializedView(create.Table).Name).Create(create); break;
             case CreateDatabase create: new DatabaseEdits(draft, create.Kind, create.Name).Create(create.IsConditional); break;
             case Alter { Kind: PgKind.Schema or PgKind.Database } alter:
                 new DatabaseEdits(draft, alter.Kind, alter.Name[0].Value).Alter(alter.Steps[0]);
@@ -62,7 +63,7 @@ internal static class Definitions
         }
     }
 
-    private static PgName[]? NewPathOf(PgDefinition statement) => statement switch
+    public static PgName[]? NewPathOf(PgDefinition statement) => statement switch
     {
         CreateTable create => create.Name,
         CreateTableAs create => create.Name,
@@ -71,6 +72,7 @@ internal static class Definitions
         CreateComposite create => create.Name,
         CreateDomain create => create.Name,
         CreateView create => create.Name,
+        MaterializedViewDefinition.Create create => create.Name,
         _ => null,
     };
 
@@ -89,7 +91,7 @@ internal static class Definitions
         }
 
         var name = draft.NameOf(alter.Name);
-        if (alter.Kind is PgKind.View or PgKind.Sequence) draft.Require(alter.Kind, alter.Name);
+        if (alter.Kind is PgKind.View or PgKind.Sequence or PgKind.MaterializedView) draft.Require(alter.Kind, alter.Name);
         switch (kind, alter.Steps)
         {
             case (_, [PgAlteration.Ignored { Column: null }]):
@@ -102,6 +104,9 @@ internal static class Definitions
                 break;
             case (PgKind.Sequence, [PgAlteration.Rename { IsOfSchema: true }]) when draft.Schema.Sequence(name)!.Owner is not null:
                 throw PgError.Of(PgError.NotServedState, "cannot move an owned sequence into another schema");
+            case (PgKind.MaterializedView, _):
+                new MaterializedViewEdits(draft).Alter(name, alter.Steps);
+                break;
             case (PgKind.Table, _):
                 new TableEdits(draft, draft.Table(name).Name).Alter(alter.Steps);
                 break;
@@ -167,14 +172,14 @@ internal static class Definitions
                 draft.Put(view with { Columns = view.Columns.Replace(column, column with { Comment = words }) });
                 break;
             case PgKind.Column:
-                draft.Put(name, SchemaDraft.Column(draft.Table(comment.Name), comment.Part!.Value) with { Comment = words });
+                draft.Put(name, SchemaDraft.Column(draft.TableOrMaterializedView(comment.Name), comment.Part!.Value) with { Comment = words });
                 break;
             case PgKind.Index:
                 draft.Require(PgKind.Index, comment.Name);
                 new IndexEdits(draft, draft.TableOfIndex(name).Name).Comment(draft.Short(name), words);
                 break;
-            case PgKind.Table:
-                draft.Put(DumpedOptions.Applied(draft, draft.Table(comment.Name), words));
+            case PgKind.Table or PgKind.MaterializedView:
+                draft.Put(DumpedOptions.Applied(draft, draft.Table(draft.Require(comment.Kind, comment.Name)), words));
                 break;
             default:
                 draft.Require(comment.Kind, comment.Name);

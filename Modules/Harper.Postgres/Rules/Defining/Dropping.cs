@@ -21,6 +21,7 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
         foreach (var name in names.Distinct())
         {
             if (kind == PgKind.Table) Table(draft.Table(name).Name, names);
+            else if (kind == PgKind.MaterializedView) View(MaterializedViews.QueryNameOf(name), names.ConvertAll(MaterializedViews.QueryNameOf));
             else if (kind == PgKind.View) View(name, names);
             else if (kind == PgKind.Sequence) Sequence(name);
             else Index(draft.TableOfIndex(name).Name, draft.Short(name), isConstraint: false);
@@ -58,10 +59,10 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
     {
         var own = Schema.Declared.Values
             .Where(one => one is not (DatabaseDeclaration or TableDeclaration { StagedAs: not null }) && Schema.PrefixOf(one.Name) == prefix).ToList();
-        foreach (var declaration in own) Needed(dropped, declaration.Name);
+        foreach (var declaration in own.Where(one => MaterializedViews.OwnerOf(one.Name) is null)) Needed(dropped, declaration.Name);
         List<string> views = [.. own.OfType<ViewDeclaration>().Select(view => view.Name)], tables = [.. own.OfType<TableDeclaration>().Select(one => one.Name)];
         foreach (var view in views) View(view, views);
-        foreach (var table in tables) Table(table, tables);
+        foreach (var table in tables.Where(name => Schema.Table(name) is not null)) Table(table, tables);
         Routines([.. own.OfType<RoutineDeclaration>()]);
         foreach (var sequence in own.OfType<SequenceDeclaration>().Where(one => Schema.Sequence(one.Name) is not null)) Sequence(sequence.Name);
         foreach (var type in own.Where(one => one is EnumDeclaration or TypeDeclaration)) Type(type.Name, []);
@@ -166,16 +167,18 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
     {
         if (Schema.View(name) is not { } view) return;
         draft.Schema = Schema.Without(view);
-        BodiesUsing($"view {name}", name);
-        Views($"view {name}", ViewEdits.Readers(Schema, name).Where(reader => !along.Contains(reader.Name)));
-        UsersOfType($"view {name}", name, Schema.MentioningType(name), along);
+        var dropped = MaterializedViews.Describe(view);
+        if (MaterializedViews.OwnerOf(name) is { } table) (draft.Schema, name) = (Schema.DropTable(table), table);
+        BodiesUsing(dropped, name);
+        Views(dropped, ViewEdits.Readers(Schema, name).Where(reader => !along.Contains(reader.Name)));
+        UsersOfType(dropped, name, Schema.MentioningType(name), along);
     }
 
     private void Views(string dropped, IEnumerable<ViewDeclaration> readers)
     {
         foreach (var reader in readers.ToList())
         {
-            Needed(dropped, $"view {reader.Name}");
+            Needed(dropped, MaterializedViews.Describe(reader));
             View(reader.Name, []);
         }
     }

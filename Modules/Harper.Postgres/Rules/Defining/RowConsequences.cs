@@ -31,6 +31,7 @@ internal sealed class RowConsequences
         _all = [.. names.Order(StringComparer.Ordinal).Select(name => new TableChange(draft.Before.Table(draft.OldNameOf(name)), draft.Table(name)))];
         Changed = _all.FindAll(change => change.Before != change.After);
         Written = pending.First?.Database.Value == draft.Database ? pending.WrittenTables.Select(table => table.Value).ToHashSet() : [];
+        if (pending.Temporary?.Database.Value == draft.Database) Written.UnionWith(pending.Temporary.WrittenTables.Select(table => table.Value));
         var affected = changes.Select(change => change.Before).OfType<TableDeclaration>().Select(table => table.Name)
             .Except(_all.Select(change => change.Before?.Name).OfType<string>())
             .Concat(Changed.Where(change => change.Before is not null && !JudgesAlike(change)).Select(change => change.Before!.Name));
@@ -49,6 +50,9 @@ internal sealed class RowConsequences
 
         Rewritten = _all.FindAll(change => change.Before is { } before && !draft.Emptied.Contains(before.Name)
             && (change.After.NeedsRewrite || RewritesColumns(change, avoidsRewrite) || Folded.Contains(new TableName(before.Name))));
+
+        // A rewrite copies the pending rows, also if it leaves the declaration as it was.
+        Folded.UnionWith(Rewritten.Select(change => change.Before!.Name).Where(Written.Contains).Select(name => new TableName(name)));
         foreach (var change in Changed) TableOptions.RefuseWhatCannotHold(draft.Schema, change.Before, change.After, Rewritten.Contains(change));
     }
 

@@ -58,12 +58,12 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     public string OldNameOf(string table) => OldNames.GetValueOrDefault(table, table);
 
-    public static string WordFor(PgKind kind) => kind.ToString().ToLowerInvariant();
+    public static string WordFor(PgKind kind) => kind == PgKind.MaterializedView ? "materialized view" : kind.ToString().ToLowerInvariant();
 
     /// <summary>Tables, indexes, sequences and views share their names. Null: none has this one.</summary>
     public static PgKind? KindIn(DatabaseSchema schema, string name) =>
-        schema.Table(name) is not null ? PgKind.Table
-        : schema.View(name) is not null ? PgKind.View
+        schema.Table(name) is { } table ? (table.IsMaterializedView ? PgKind.MaterializedView : PgKind.Table)
+        : schema.View(name) is not null && MaterializedViews.OwnerOf(name) is null ? PgKind.View
         : schema.Sequence(name) is not null ? PgKind.Sequence
         : TableOfIndex(schema, name) is not null ? PgKind.Index : null;
 
@@ -81,11 +81,11 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     /// <summary>The schema in which a new object is made.</summary>
     public static PgHome HomeFor(PgName[] path, PgCatalog catalog) =>
-        catalog.SchemasOf(path).Skip(path.Length == 1 ? 1 : 0).Cast<PgHome?>().FirstOrDefault() switch
+        catalog.SchemasOf(path, forCreation: true).Skip(path.Length == 1 ? 1 : 0).Cast<PgHome?>().FirstOrDefault() switch
         {
             // A fresh node gets the database of the connection with its first table.
             null when (path.Length == 1 ? catalog.Settings.Path : [path[^2].Value]).Contains(catalog.Settings.Database) => new(catalog.Settings.Database),
-            null when path is [.., { Value: "pg_temp" }, _] => throw PgError.NotServed("a temporary object"),
+            null when path is [.., { Value: "pg_temp" }, _] => throw PgError.NotServed("a temporary object other than a table, a view or a sequence"),
             null => throw PgError.Of("3F000", path.Length == 1 ? "no schema has been selected to create in" : $"schema \"{path[^2]}\" does not exist"),
             { Database: PgCatalog.Own or PgCatalog.Standard } => throw PgError.Of("42501", $"permission denied to create \"{string.Join('.', path)}\""),
             { } home => home,
@@ -151,6 +151,10 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     public TableDeclaration Table(PgName[] path) => Table(Require(PgKind.Table, path));
 
+    public TableDeclaration TableOrMaterializedView(PgName[] path) => KindOf(path) == PgKind.MaterializedView ? Table(NameOf(path)) : Table(path);
+
+    public bool IsTemporary(string name) => TemporaryObjects.HasPrefix(name) && Before.InnerSchema(TemporaryObjects.Prefix) is not null;
+
     public TableDeclaration Table(string name) => Schema.Table(name) ?? throw PgError.NotServed(
         $"defining \"{name}\" by SQL", "a schema file or an operation has made this table, so change it there, and empty it with DELETE");
 
@@ -176,7 +180,8 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     /// <summary>In PostgreSQL a table or a view is also a type.</summary>
     public string FreeForType(string name) =>
-        Schema.FindType(name) is not null || KindOf(name) is PgKind.Table or PgKind.View ? throw PgError.Of("42710", $"type \"{Short(name)}\" already exists")
+        Schema.FindType(name) is not null || KindOf(name) is PgKind.Table or PgKind.View or PgKind.MaterializedView
+            ? throw PgError.Of("42710", $"type \"{Short(name)}\" already exists")
         : ObjectNames.Checked(name);
 
     /// <summary>Throws the error, unless the statement has IF EXISTS or IF NOT EXISTS.</summary>

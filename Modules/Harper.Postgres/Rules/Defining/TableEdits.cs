@@ -13,19 +13,21 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
 
     public void Create(List<PgAlteration> parts, List<PgOption> options)
     {
+        // The new table may hide a model of the same name.
+        var models = parts.OfType<Like>().ToDictionary(like => like, ModelOf);
         Begin(options);
         List<AddConstraint> constraints = [];
         foreach (var part in parts)
         {
             if (part is AddColumn column) _columns.Add(column);
-            if (part is Like like) CopyColumns(like);
+            if (part is Like like) CopyColumns(like, models[like]);
             constraints.AddRange(part switch { AddColumn added => added.Constraints, AddConstraint own => [own], _ => [] });
         }
 
         foreach (var column in parts.OfType<AddColumn>()) _columns.Complete(column);
         var byKind = WithoutTwins(constraints).OrderBy(PassOf).ToLookup(constraint => constraint is AddForeignKey);
         foreach (var constraint in byKind[false]) _constraints.Add(constraint, isNewTable: true);
-        foreach (var like in parts.OfType<Like>()) CopyConstraints(like);
+        foreach (var like in parts.OfType<Like>()) CopyConstraints(like, models[like]);
         foreach (var foreignKey in byKind[true]) _constraints.Add(foreignKey, isNewTable: true);
     }
 
@@ -88,7 +90,8 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
     private void Begin(List<PgOption> options)
     {
         var table = new TableDeclaration(draft.FreeForType(draft.Free(name))) { Placement = draft.Schema.Database.Placement };
-        draft.Put(table = TableOptions.Applied(table, options, isNew: true));
+        table = TemporaryDefinitions.Marked(draft, table, options);
+        draft.Put(table = TableOptions.Applied(table, options.FindAll(option => option.Name != TemporaryDefinitions.OnCommitOption), isNew: true));
         if (draft.Catalog.IsForDump) DumpedOptions.WarnOfDefault(draft, table);
     }
 
@@ -138,12 +141,12 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
         foreach (var (child, key) in draft.Schema.ReferencesTo(name)) new ConstraintEdits(draft, child.Name).MatchTypes(key);
     }
 
-    private TableDeclaration ModelOf(Like like) => draft.KindOf(like.Table) != PgKind.View ? draft.Table(like.Table)
+    private TableDeclaration ModelOf(Like like) => draft.KindOf(like.Table) != PgKind.View ? draft.TableOrMaterializedView(like.Table)
         : new TableDeclaration(name) { Columns = draft.Schema.View(draft.Require(PgKind.View, like.Table))!.Columns };
 
-    private void CopyColumns(Like like)
+    private void CopyColumns(Like like, TableDeclaration original)
     {
-        foreach (var source in ModelOf(like).Columns)
+        foreach (var source in original.Columns)
         {
             var copiesDefault = like.Included.Contains("defaults") && source.Identity == IdentityKind.None;
             var column = _columns.Add(new ColumnDeclaration(source.Name, source.Type)
@@ -162,9 +165,8 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
         }
     }
 
-    private void CopyConstraints(Like like)
+    private void CopyConstraints(Like like, TableDeclaration source)
     {
-        var source = ModelOf(like);
         var copiesComments = like.Included.Contains("comments");
         foreach (var check in like.Included.Contains("constraints") ? source.OwnChecks : [])
         {

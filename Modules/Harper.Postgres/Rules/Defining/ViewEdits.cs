@@ -38,20 +38,26 @@ internal sealed class ViewEdits(SchemaDraft draft)
 
     public void Create(string name, PgDefinition.CreateView written)
     {
+        var view = Declare(name, written);
+        if (written.Replaces && draft.KindOf(name) is not null) view = Replacing(view);
+        else draft.FreeForType(draft.Free(name));
+        draft.Put(view);
+    }
+
+    public ViewDeclaration Declare(string name, PgDefinition.CreateView written)
+    {
         if (written.Parameters > 0) throw PgError.Of("42P02", "there is no parameter $1");
         if (written.LocksRows) throw PgError.NotServed("FOR UPDATE or FOR SHARE in a view");
         List<RelationUse> uses = [];
         var rows = new QueryLowering(new PgScope(draft.Lowering) { Uses = uses }).Lower(written.Query);
         uses.RemoveAll(use => use.Database is PgCatalog.Own or PgCatalog.Standard);
         if (uses.Exists(use => use.Database != draft.Database)) throw SchemaDraft.TwoDatabases();
-        var view = new ViewDeclaration(name, Pinned(WithBoundConstants(written.QueryText)))
+        if (uses.Find(use => MaterializedViews.OwnerOf(use.Name) is not null) is { } hidden) throw SchemaDraft.Missing(hidden.Written.Path);
+        return new ViewDeclaration(name, Pinned(WithBoundConstants(written.QueryText)))
         {
             Columns = ColumnsOf(draft, written.Query, rows, written.Columns),
             Reads = [.. uses.GroupBy(use => use.Name, (source, all) => new ViewDeclaration.Source(source, [.. all.SelectMany(use => use.Read).Distinct()]))],
         };
-        if (written.Replaces && draft.KindOf(name) is not null) view = Replacing(view);
-        else draft.FreeForType(draft.Free(name));
-        draft.Put(view);
     }
 
     public IEnumerable<ViewDeclaration> NeedingPrimaryKey(string table) => Readers(draft.Schema, table)

@@ -66,6 +66,11 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <summary>The memory that it takes.</summary>
     public long Bytes { get; private init; }
 
+    /// <summary>Null if the session has none. They outlast the transaction, and count for none of the members above.</summary>
+    public TemporaryObjects? Temporary { get; init; }
+
+    public long BytesWithTemporary => Bytes + (Temporary?.Bytes ?? 0);
+
     public DeferredChecks Deferred { get; init; } = DeferredChecks.None;
 
     public OwnIntents? Intents => Schema?.Changes.Intents;
@@ -91,11 +96,12 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     public PendingTable Of(PgTable table) => Of(table.Database, table.Definition.Name);
 
     public PendingTable Of(DatabaseName database, TableName table) =>
-        (First?.Database == database ? Tables.GetValueOrDefault(table) : null) ?? PendingTable.None;
+        Temporary?.RowsOf(database, table) ?? (First?.Database == database ? Tables.GetValueOrDefault(table) : null) ?? PendingTable.None;
 
     /// <summary>Refuses a table that cannot be written in one commit with the others.</summary>
     public void Admit(PgTable table)
     {
+        if (table.IsTemporary) return;
         if (Schema is not null && table.Definition.Allows(TableFeature.MixedTransaction)) throw BesideDefinition(table.Name);
         if ((Schema?.Database ?? First?.Database ?? table.Database) != table.Database) throw TwoDatabases();
         if (First is not var (_, first)) return;
@@ -115,6 +121,17 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <param name="folded">The tables that are dropped, emptied, or rewritten with their pending rows.</param>
     public PendingRows Under(DatabaseName database, PendingSchema changes, HashSet<TableName> folded)
     {
+        if (Temporary?.Database != database) return UnderPermanent(database, changes, folded);
+        changes = changes.Without(TemporaryObjects.Prefix, out var temporary);
+        var next = this with { Temporary = Temporary.With(temporary).WithoutRowsOf(folded) };
+        return Schema is null && changes.IsEmpty ? next : next.UnderPermanent(Schema?.Database ?? database, changes, folded);
+    }
+
+    /// <summary>What the session keeps for its next transaction.</summary>
+    public PendingRows AfterCommit() => Temporary?.AfterCommit() is { } kept ? None with { Temporary = kept } : None;
+
+    private PendingRows UnderPermanent(DatabaseName database, PendingSchema changes, HashSet<TableName> folded)
+    {
         if (folded.Count == 0) return this with { Schema = (database, changes) };
         if (changes.Intents is { } intents) changes = changes.With(intents.Without(folded));
         return WithoutBuffered(folded) with { Schema = (database, changes) };
@@ -124,6 +141,7 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <param name="isUnseen">The caller may not see the record as it will be.</param>
     public PendingRows With(PgTable table, object key, EncodedRecord? after, LocalWrite write, RecordKey sent, bool isUnseen = false)
     {
+        if (table.IsTemporary) return this with { Temporary = Temporary!.With(write.Table, key, new RowForm(write.Key, after)) };
         var own = Of(table);
         var (rows, undeclared) = own;
         if (table.Definition.Declaration is not null)

@@ -8,8 +8,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
 {
     private static readonly string[] Refused =
     [
-        "grant", "revoke", "refresh materialized view",
-        "cluster", "load", "import foreign schema", "reassign owned", "security label",
+        "grant", "revoke", "cluster", "load", "import foreign schema", "reassign owned", "security label",
     ];
 
     /// <summary>Null: the statement is none of these.</summary>
@@ -33,6 +32,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
             "set" => Setting(),
             "reset" => tokens.Take("all") ? new Command("RESET") : new Set("RESET", IsLocal: false, [(Parameter(), null)]),
             "show" => Shown(tokens.At),
+            "discard" when tokens.Take("temporary") => new Command("DISCARD TEMP"),
             "discard" => new Command("DISCARD " + (tokens.TakeAny("all", "plans", "sequences", "temp") ?? throw tokens.Unexpected()).ToUpperInvariant()),
             "deallocate" =>
                 tokens.Take("all") || tokens.Take("prepare", "all") ? new Command("DEALLOCATE ALL") : new Command("DEALLOCATE", NameAfter("prepare")),

@@ -1,7 +1,7 @@
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>The kinds of object that a statement can define.</summary>
-internal enum PgKind : byte { Table, Index, Sequence, Type, Domain, View, Schema, Database, Column, Constraint }
+internal enum PgKind : byte { Table, Index, Sequence, Type, Domain, View, Schema, Database, Column, Constraint, MaterializedView }
 
 /// <summary>A statement that defines, changes or drops something, as it was written.</summary>
 /// <param name="Tag">What the client is told when it has run.</param>
@@ -19,7 +19,7 @@ internal abstract record PgDefinition(string Tag) : PgStatement
         : PgDefinition("CREATE TABLE AS");
 
     /// <summary>PostgreSQL also takes ALTER TABLE for a view, a sequence or an index.</summary>
-    public sealed record Alter(PgKind Kind, PgName[] Name, List<PgAlteration> Steps) : PgDefinition($"ALTER {Kind.ToString().ToUpperInvariant()}");
+    public sealed record Alter(PgKind Kind, PgName[] Name, List<PgAlteration> Steps) : PgDefinition($"ALTER {SchemaDraft.WordFor(Kind).ToUpperInvariant()}");
 
     /// <param name="Name">Null: it is named after its table and columns.</param>
     public sealed record CreateIndex(string? Name, PgName[] Table, bool IsUnique, List<PgIndexPart> Parts) : PgDefinition("CREATE INDEX")
@@ -49,7 +49,7 @@ internal abstract record PgDefinition(string Tag) : PgStatement
     /// <summary>CREATE DATABASE or CREATE SCHEMA.</summary>
     public sealed record CreateDatabase(PgKind Kind, string Name) : PgDefinition($"CREATE {Kind.ToString().ToUpperInvariant()}");
 
-    public sealed record Drop(PgKind Kind, List<PgName[]> Objects, bool Cascades) : PgDefinition($"DROP {Kind.ToString().ToUpperInvariant()}")
+    public sealed record Drop(PgKind Kind, List<PgName[]> Objects, bool Cascades) : PgDefinition($"DROP {SchemaDraft.WordFor(Kind).ToUpperInvariant()}")
     {
         public bool IsConcurrent { get; init; }
 

@@ -14,16 +14,17 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         "constraint", "text", "search", "access", "large", "trusted", "procedural",
     ];
 
-    private static readonly string[] Absent = ["trigger", "extension", "materialized view"];
+    private static readonly string[] Absent = ["trigger", "extension"];
 
     private readonly PgTableParser _tables = new(tokens, queries.Terms);
     private readonly PgSequenceParser _sequences = new(tokens);
     private readonly int _start = tokens.Place;
+    private bool _isTemporary;
 
     private UserTypeParser Types => new(tokens, _tables, queries.Terms);
 
     public static bool IsAt(PgTokens tokens) =>
-        tokens.IsAny("create", "alter", "drop", "truncate", "comment", "vacuum", "analyze", "analyse", "reindex", "checkpoint");
+        tokens.IsAny("create", "alter", "drop", "truncate", "comment", "vacuum", "analyze", "analyse", "reindex", "checkpoint", "refresh");
 
     public PgDefinition Parse() => PgExtensionParser.Parse(tokens) ?? PolicyParser.Parse(tokens, queries.Terms) ?? tokens.Take().Value switch
     {
@@ -31,6 +32,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         "alter" => Alteration(),
         "drop" => DroppingOfAbsent() ?? (PgDefinition)Dropping(),
         "truncate" => Truncation(),
+        "refresh" => MaterializedViewDefinition.ParseRefresh(tokens),
         "comment" => Commenting(),
         "vacuum" => Maintenance("VACUUM"),
         "reindex" => Reindexing(),
@@ -51,22 +53,27 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     }
 
     private PgKind Kind() => tokens.TakeAny("table", "index", "sequence", "type", "domain", "view", "schema", "database") is { } word
-        ? Enum.Parse<PgKind>(word, ignoreCase: true) : throw Refused();
+        ? Enum.Parse<PgKind>(word, ignoreCase: true) : tokens.Take("materialized", "view") ? PgKind.MaterializedView : throw Refused();
 
     private PgDefinition Creation()
     {
-        if (tokens.Take("or", "replace", "view")) return View(replaces: true);
+        var replaces = tokens.Take("or", "replace");
+        var hasScope = tokens.TakeAny("global", "local") is not null;
+        _isTemporary = tokens.TakeAny("temp", "temporary") is not null;
+        if (_isTemporary ? !tokens.IsAny("table", "view", "sequence") : hasScope) throw Refused();
+        if (replaces) return tokens.Take("view") ? View(replaces: true) : throw Refused();
         if (tokens.Take("unique", "index")) return Index(isUnique: true);
 
         // An unlogged table promises less than any table here keeps.
         tokens.Take("unlogged");
         var kind = Kind();
         if (kind == PgKind.Index) return Index(isUnique: false);
+        if (kind == PgKind.MaterializedView) return MaterializedViewDefinition.ParseCreate(tokens, queries, TableOptions);
         var isConditional = kind is PgKind.Table or PgKind.Sequence or PgKind.Schema && tokens.Take("if", "not", "exists");
         PgDefinition created = kind switch
         {
-            PgKind.Table => Table(tokens.ObjectPath()),
-            PgKind.Sequence => new CreateSequence(tokens.ObjectPath(), SequenceOptions()),
+            PgKind.Table => Table(NewPath()),
+            PgKind.Sequence => new CreateSequence(NewPath(), SequenceOptions()),
             PgKind.Type => Enumeration(tokens.ObjectPath()),
             PgKind.Domain => Types.Domain(),
             PgKind.View => View(replaces: false),
@@ -75,6 +82,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         };
         return created with { IsConditional = isConditional };
     }
+
+    private PgName[] NewPath() => _isTemporary ? TemporaryDefinitions.PathOf(tokens.ObjectPath()) : tokens.ObjectPath();
 
     private PgDefinition Table(PgName[] name)
     {
@@ -96,8 +105,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         if (!tokens.Take("using", "heap")) tokens.Refuse("using", name: "a table with an access method");
         tokens.Take("without", "oids");
         var options = _tables.Storage();
-        tokens.Refuse("on commit");
-        return options;
+        return tokens.Take("on", "commit") ? [.. options, TemporaryDefinitions.ParseOnCommit(tokens)] : options;
     }
 
     private CreateIndex Index(bool isUnique)
@@ -147,7 +155,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
 
     private CreateView View(bool replaces)
     {
-        var (name, columns) = (tokens.ObjectPath(), tokens.Names());
+        var (name, columns) = (NewPath(), tokens.Names());
         var options = _tables.Storage();
         if (options.Find(option => option.Name is not ("security_barrier" or "security_invoker")) is { } other)
             throw PgError.NotServed($"a view with {SqlText.Short(other.Name)}");
@@ -196,10 +204,11 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     {
         var (kind, isConditional) = (Kind(), tokens.Take("if", "exists"));
         var name = kind == PgKind.Table ? TablePath() : tokens.ObjectPath();
-        if (kind is PgKind.Table or PgKind.View or PgKind.Sequence or PgKind.Type or PgKind.Domain && tokens.Take("set", "schema"))
+        if (kind is PgKind.Table or PgKind.View or PgKind.MaterializedView or PgKind.Sequence or PgKind.Type or PgKind.Domain && tokens.Take("set", "schema"))
             return new Alter(kind, name, [new PgAlteration.Rename(tokens.Name().Value, IsOfSchema: true)]) { IsConditional = isConditional };
         if (kind == PgKind.Type && tokens[1].Is("attribute")) return new Alter(kind, name, Types.AttributeSteps());
-        var steps = kind is PgKind.Table or PgKind.View or PgKind.Index ? tokens.List(_tables.Step) : [_tables.StepOfAny() ?? StepOf(kind)];
+        var steps = kind is PgKind.Table or PgKind.View or PgKind.MaterializedView or PgKind.Index
+            ? tokens.List(_tables.Step) : [_tables.StepOfAny() ?? StepOf(kind)];
         if (steps.Count > 1 && steps.Exists(step => step is PgAlteration.Rename or PgAlteration.RenameColumn or PgAlteration.RenameConstraint))
             throw PgError.Syntax("RENAME needs a statement of its own", tokens.At);
         return new Alter(kind, name, steps) { IsConditional = isConditional };

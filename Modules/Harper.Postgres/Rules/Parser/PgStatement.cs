@@ -49,6 +49,9 @@ internal abstract record PgStatement
         public List<PgCommon> With { get; init; } = [];
 
         public List<PgItem> Returning { get; init; } = [];
+
+        /// <summary>It fills a materialized view, which no client's statement may write.</summary>
+        public bool IsRefresh { get; init; }
     }
 
     public sealed record Insert(PgFrom.Table Table, List<PgName> Columns, PgQuery Rows, PgConflict? Conflict) : Write(Table)

@@ -20,6 +20,9 @@ internal sealed record PgLimits
     /// <summary>Of those that outlast a transaction. Each request for a lock names them all.</summary>
     public const int AdvisoryLocks = 1000;
 
+    /// <summary>Of one connection, which keeps them in memory.</summary>
+    public const int TemporaryBytes = 256 << 20, TemporaryRelations = 1000;
+
     /// <summary>On which one connection listens.</summary>
     public const int Channels = 10_000;
 

@@ -56,7 +56,7 @@ internal sealed partial class Dropping
                 case ViewDeclaration view:
                     Views(dropped, [view]);
                     break;
-                case TableDeclaration { StagedAs: null }:
+                case TableDeclaration { StagedAs: null, IsMaterializedView: false }:
                     PartsWithType(dropped, user.Name, type, Casts);
                     break;
                 case CompositeDeclaration composite:

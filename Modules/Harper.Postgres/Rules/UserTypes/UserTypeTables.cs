@@ -55,6 +55,7 @@ internal static class UserTypeTables
             let schema = catalog.SchemaOf(database)
             where !catalog.IsPartial || schema.HasExtendedFeatures
             from relation in schema.Tables.Concat<Declaration>(schema.Views)
+            where MaterializedViews.OwnerOf(relation.Name) is null
             where !catalog.IsPartial || schema.MentioningType(relation.Name).Any()
             where catalog.Sight.SuperUser || catalog.Find(database, new PgName(relation.Name, true)) is not null
             from row in OfComposite(catalog, database, relation.Name)

@@ -31,8 +31,7 @@ internal sealed class LatestRows : IDisposable
         Version = scope.Version;
         _scope = scope;
         _own = pending.Intents;
-        Host = SqlHost.Of(scope.Text, null, scope.Parts.Data, scope.Caller, scope.Parts.Sql);
-        Host.Session.PendingSchema = pending.Schema;
+        Host = TransactionHosts.Open(scope.Parts, scope.Caller, scope.Text, pending);
         Host.Begin(scope.Cancellation);
         Context = new PgContext(Host, scope.Transaction.Settings, scope.Transaction.Began)
         {

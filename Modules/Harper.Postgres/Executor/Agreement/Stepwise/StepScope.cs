@@ -32,7 +32,8 @@ internal sealed class StepScope(PgSession session, string text, CancellationToke
 
     public async Task<WriteTarget> LockTargetAsync(DatabaseName database, TableName table)
     {
-        await _transaction.Locks.LockTableAsync(database, table, LockMode.RowExclusive, cancellation).ConfigureAwait(false);
+        if (_transaction.Pending.Temporary?.Schema.Table(table.Value) is null)
+            await _transaction.Locks.LockTableAsync(database, table, LockMode.RowExclusive, cancellation).ConfigureAwait(false);
         using var host = session.HostOf(text, cancellation);
         var catalog = _transaction.ContextOf(host).Catalog;
         return WriteTarget.Of(new PgTable(database, DefinitionOf(database, table, host), catalog), catalog);

@@ -96,7 +96,7 @@ internal sealed class WriteStep : IDisposable
     {
         var old = row.Old!.Value;
         if (Rows.Read(_table, _target.KeyOf(old)) is { } stored && AreSame(old, Rows.Detached(stored))) return stored;
-        throw !_table.IsAgreed ? PgTransaction.Overtaken() : PgError.Of("27000",
+        throw !_table.Declaration!.Placement.IsByCluster ? PgTransaction.Overtaken() : PgError.Of("27000",
             $"tuple to be {(row.New is null ? "deleted" : "updated")} was already modified by an operation triggered by the current command");
     }
 

@@ -1,0 +1,96 @@
+using Harper.Core.Identity;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Postgres.PgProbe;
+
+namespace Harper.Tests.Postgres;
+
+[Slow, StartsProcesses]
+public sealed class TemporaryAndMaterializedSpecs(Kennel kennel) : IClassFixture<Kennel>
+{
+    private readonly string _host = kennel.Node.Address;
+
+    [Fact]
+    public async Task Temporary_tables_should_behave_as_in_PostgreSQL() => await ScriptComparison.AssertSameAsync(
+        await DatabasePair.CreateAsync(kennel, "scratch"), "Relations/temporary.sql", isExtended: true, kennel.Node);
+
+    [Fact]
+    public async Task A_temporary_table_should_be_private_and_leave_nothing_in_the_log()
+    {
+        const string Count = "SELECT count(*) FROM shared";
+        using PgProbe owner = await LogInAsync(_host), other = await LogInAsync(_host);
+        await owner.AskAsync("CREATE TABLE shared (id int PRIMARY KEY); INSERT INTO shared VALUES (1)");
+        var engine = kennel.Node.Databases.Find(DatabaseName.Data)!.Engine;
+        var head = engine.Positions.Head;
+        var permanent = await owner.AskInStepsAsync(Count);
+        await owner.AskAsync("CREATE TEMP TABLE shared (id serial PRIMARY KEY, secret text)");
+        var copied = await owner.SendAsync(Message('Q', "COPY shared (secret) FROM STDIN"), Message('d', "a\nb\n"u8.ToArray()), Message('c'));
+        Assert.Equal("COPY 2; ready I", copied);
+        Assert.Contains("0000000000000002", await owner.AskInStepsAsync(Count));
+        Assert.Equal(permanent, await other.AskInStepsAsync(Count));
+        Assert.Equal("1", await owner.RowsAsync("SELECT count(*) FROM pg_attribute WHERE attname = 'secret'"));
+        Assert.Equal("0", await other.RowsAsync("SELECT count(*) FROM pg_attribute WHERE attname = 'secret'"));
+        Assert.Equal("error 42P01; ready I", await other.AskAsync("TABLE pg_temp_1.shared"));
+        Assert.DoesNotContain("pg_temp", (await kennel.Node.CallAsync(new { operation = "describe_all" })).ToString());
+        Assert.Equal("error 0A000; ready I", await owner.AskAsync("CREATE VIEW lasting AS TABLE shared"));
+        Assert.Equal("error 0A000; ready I", await owner.AskAsync("CREATE TABLE lasting (LIKE shared INCLUDING ALL)"));
+        Assert.Equal(head, engine.Positions.Head);
+        Assert.Equal(
+            "DELETE 1; UPDATE 1; ready I", await owner.AskAsync("DELETE FROM shared WHERE id = 1; UPDATE dog SET age = 9 WHERE id IN (SELECT id FROM shared)"));
+    }
+
+    [Fact]
+    public async Task A_reader_should_have_temporary_tables_and_gain_no_privilege_by_them()
+    {
+        using var admin = await LogInAsync(_host);
+        await admin.AskAsync("CREATE TABLE open (id serial); INSERT INTO open DEFAULT VALUES; CREATE TABLE closed (id serial)");
+        await admin.AskAsync("CREATE MATERIALIZED VIEW summary AS SELECT count(*) FROM closed");
+        var open = new { read = true, insert = false, update = false, delete = false, attribute_permissions = Array.Empty<object>() };
+        await kennel.Node.CallAsync(new { operation = "add_role", role = "reader", permission = new { data = new { tables = new { open, summary = open } } } });
+        await kennel.Node.CallAsync(new { operation = "add_user", role = "reader", username = "sue", password = SecuredNode.Password, active = true });
+        using var sue = await LogInAsync(_host, "sue");
+        Assert.Equal("SELECT 1; ALTER TABLE; ready I", await sue.AskAsync("CREATE TEMP TABLE own AS TABLE open; ALTER TABLE own ADD n serial"));
+        Assert.Equal("0|2", await sue.RowsAsync("INSERT INTO own TABLE summary RETURNING *"));
+        string[] denied =
+        [
+            "CREATE TEMP TABLE x AS TABLE closed", "CREATE TEMP TABLE x (LIKE closed)", "CREATE TEMP TABLE x (LIKE open INCLUDING DEFAULTS)",
+            "CREATE TEMP VIEW x AS TABLE open", "ALTER TABLE own SET SCHEMA public", "DROP TABLE own, open", "REFRESH MATERIALIZED VIEW summary",
+        ];
+        foreach (var sql in denied) Assert.Equal($"{sql}: error 42501; ready I", $"{sql}: {await sue.AskAsync(sql)}");
+        Assert.Equal("DROP TABLE; ready I", await sue.AskAsync("DROP TABLE own"));
+    }
+
+    [Fact]
+    public async Task Materialized_views_should_behave_as_in_PostgreSQL_and_survive_a_dump_to_it_and_back()
+    {
+        var (pair, copy) = (await DatabasePair.CreateAsync(kennel, "materialized"), await DatabasePair.CreateAsync(kennel, "restored"));
+        await ScriptComparison.AssertSameAsync(pair, "Relations/materialized.sql", isExtended: true, kennel.Node);
+        string[] report =
+            ["psql", "-X", @"-c\dm *.*", @"-c\d report.sums", "-cTABLE report.sums ORDER BY 1", "-cTABLE best", "-cSELECT count(*) FROM pg_matviews WHERE ispopulated"];
+        var expected = await pair.RunAsync(pair.Real, report);
+        using var folder = new TemporaryFolder();
+        foreach (var (from, source, target) in new[] { (pair, pair.Ours, copy.Real), (copy, copy.Real, copy.Ours) })
+        {
+            Assert.Equal("", await from.RunAsync(source, "pg_dump", "--file", folder.Below("dump.sql")));
+            var said = await copy.LoadAsync(target, folder.Below("dump.sql"), "--quiet");
+            Assert.False(said.Contains("ERROR", StringComparison.Ordinal), said);
+            DatabasePair.AssertSame(expected, await copy.RunAsync(target, report));
+        }
+    }
+
+    [Fact]
+    public async Task No_operation_should_write_a_materialized_view()
+    {
+        using var admin = await LogInAsync(_host);
+        await admin.AskAsync("CREATE MATERIALIZED VIEW breeds AS TABLE breed");
+        object[] writes =
+        [
+            new { operation = "insert", table = "breeds", records = new[] { new { id = 9 } } },
+            new { operation = "sql", sql = "UPDATE data.breeds SET name = 'x'" },
+            new { operation = "sql", sql = "DELETE FROM data.breeds" },
+        ];
+        foreach (var write in writes) Assert.Contains("is a materialized view", (await kennel.Node.RunAsync(write)).Body.ToString());
+        Assert.Equal(400, (await kennel.Node.RunAsync(new { operation = "drop_table", table = "breeds" })).Status);
+        Assert.Equal(3, (await kennel.Node.CallAsync(new { operation = "sql", sql = "SELECT name FROM data.breeds" })).GetArrayLength());
+    }
+}

@@ -1,0 +1,53 @@
+using Harper.Core.Schema;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The schema changes of CREATE, REFRESH and ALTER MATERIALIZED VIEW.</summary>
+internal sealed class MaterializedViewEdits(SchemaDraft draft)
+{
+    /// <returns>The stored name, or null if IF NOT EXISTS has skipped the statement.</returns>
+    public string? Apply(MaterializedViewDefinition statement) =>
+        statement is MaterializedViewDefinition.Create create ? Create(create) : Refresh((MaterializedViewDefinition.Refresh)statement);
+
+    public void Alter(string name, List<PgAlteration> steps)
+    {
+        if (!steps.TrueForAll(step => step is PgAlteration.Rename or PgAlteration.RenameColumn or PgAlteration.SetOptions or PgAlteration.Ignored))
+            throw PgError.Of("42809", $"this ALTER action cannot be performed on the materialized view \"{name}\"");
+        new TableEdits(draft, name).Alter(steps);
+        if (steps is not [PgAlteration.Rename rename]) return;
+        var query = draft.Schema.View(MaterializedViews.QueryNameOf(name))!;
+        draft.Schema = draft.Schema.Without(query).With(query with { Name = MaterializedViews.QueryNameOf(draft.Renamed(name, rename)) });
+    }
+
+    private string? Create(MaterializedViewDefinition.Create written)
+    {
+        var name = draft.NameFor(written.Name);
+        if (!draft.IsNew(name, written.IsConditional)) return null;
+        if (written.Parameters > 0) throw PgError.Of(PgError.NotServedState, "materialized views may not be defined using bound parameters");
+        var query = new ViewEdits(draft).Declare(MaterializedViews.QueryNameOf(name), written.View with { LocksRows = written.LocksRows });
+        var table = TableOptions.Applied(new TableDeclaration(draft.FreeForType(name)) { IsPopulated = written.HasData }, written.Options, isNew: true);
+        if (!table.Placement.IsByCluster) throw PgError.NotServed("an eventually consistent or sharded materialized view");
+        draft.Put(table);
+        foreach (var column in query.Columns) new ColumnEdits(draft, name).Add(column);
+        draft.Put(query);
+        return name;
+    }
+
+    private string Refresh(MaterializedViewDefinition.Refresh written)
+    {
+        if (draft.KindOf(written.Name) == PgKind.Table) throw PgError.Of(PgError.NotServedState, $"\"{written.Name[^1]}\" is not a materialized view");
+        var table = draft.Table(draft.Require(PgKind.MaterializedView, written.Name));
+        if (!written.IsConcurrent)
+        {
+            draft.Emptied.Add(table.Name);
+            draft.Put(table.Emptied() with { IsPopulated = written.HasData });
+            return table.Name;
+        }
+
+        if (table.IsPopulated == false) throw PgError.Of(PgError.NotServedState, "CONCURRENTLY cannot be used when the materialized view is not populated");
+        if (!written.HasData) throw PgError.Syntax("CONCURRENTLY and WITH NO DATA options cannot be used together");
+        if (table.Indexes.Any(index => index is { IsUnique: true, IsValid: true, Where: null } && index.Parts.All(part => part.Column is not null)))
+            return table.Name;
+        throw PgError.Of("55000", $"cannot refresh materialized view \"{table.Name}\" concurrently: create a unique index on its columns, without WHERE");
+    }
+}

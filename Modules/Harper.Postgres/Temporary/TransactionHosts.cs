@@ -1,0 +1,37 @@
+using System.Collections.Frozen;
+using System.Runtime.CompilerServices;
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Permissions;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+internal static class TransactionHosts
+{
+    /// <summary>Catalog indexes and policies are cached by role, so consecutive statements should get the same one.</summary>
+    private static readonly ConditionalWeakTable<PendingSchema, Tuple<Caller, Caller>> LastOwner = [];
+
+    /// <summary>Opens a host that sees a transaction's schema changes and its session's temporary objects.</summary>
+    public static SqlHost Open(PgParts parts, Caller caller, string text, PendingRows pending)
+    {
+        var temporary = pending.Temporary;
+        var host = SqlHost.Of(text, null, parts.Data, temporary is null ? caller : OwnerOf(temporary, caller), parts.Sql);
+        host.Session.PendingSchema = pending.Schema;
+        host.Session.TemporarySchema = temporary is null ? null : (temporary.Database, temporary.Overlay);
+        return host;
+    }
+
+    /// <summary>The caller with all privileges on the temporary tables.</summary>
+    private static Caller OwnerOf(TemporaryObjects temporary, Caller caller)
+    {
+        if (caller.SuperUser || caller.Role.MayStructure(temporary.Database)) return caller;
+        if (LastOwner.TryGetValue(temporary.Overlay, out var last) && ReferenceEquals(last.Item1, caller)) return last.Item2;
+        var grants = caller.Role.Tables.ToDictionary();
+        foreach (var table in temporary.Schema.Tables) grants[(temporary.Database.Value, table.Name)] = TablePermission.Everything;
+        var owner = caller with { Role = caller.Role with { Tables = grants.ToFrozenDictionary() } };
+        LastOwner.AddOrUpdate(temporary.Overlay, Tuple.Create(caller, owner));
+        return owner;
+    }
+}
