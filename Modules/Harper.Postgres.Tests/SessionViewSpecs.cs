@@ -23,6 +23,17 @@ public sealed class SessionViewSpecs(Voters cluster) : IClassFixture<Voters>
     }
 
     [Fact]
+    public async Task A_transaction_should_be_listed_as_in_progress_from_its_first_write_to_its_end()
+    {
+        using PgProbe writer = await AtAsync(0), watcher = await AtAsync(1);
+        await writer.AskAsync("BEGIN; INSERT INTO job VALUES (77, 0)");
+        var id = await watcher.RowsAsync(
+            $"SELECT id FROM pg_snapshot_xip(pg_current_snapshot()) id, pg_stat_activity WHERE pid = {writer.Key.Pid} AND backend_xid::int8 = id % 4294967296");
+        Assert.Contains($"; {id}; ", await writer.AskAsync("SELECT txid_current(); ROLLBACK"), StringComparison.Ordinal);
+        await UntilAsync(watcher, $"SELECT count(*) FROM pg_snapshot_xip(pg_current_snapshot()) id WHERE id = {id}", "0");
+    }
+
+    [Fact]
     public async Task A_third_node_should_show_who_blocks_whom_and_terminate_the_blocker()
     {
         using PgProbe holder = await AtAsync(0), waiter = await AtAsync(1), watcher = await AtAsync(2);

@@ -15,6 +15,12 @@ internal sealed class TransactionIds(PgParts parts)
     /// <inheritdoc cref="Core.Sql.Postgres.PgSettings.NextTransactionId"/>
     public static long Next() => (UuidClock.Next() - Epoch) << NodeBits;
 
+    /// <inheritdoc cref="Core.Sql.Postgres.PgSettings.AssignedTransactionId"/>
+    public long? Find(DateTimeOffset began)
+    {
+        lock (_lock) return _began == began ? _id : null;
+    }
+
     /// <inheritdoc cref="Core.Sql.Postgres.PgSettings.TransactionId"/>
     public long Of(DateTimeOffset began)
     {

@@ -68,10 +68,12 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             await asking.Locks.TryCatchUpAsync(new DatabaseName(database), socket.Closed).ConfigureAwait(false);
         }
 
+        var ids = new TransactionIds(_parts);
         var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller))
         {
             ProcessId = process,
-            TransactionId = new TransactionIds(_parts).Of,
+            TransactionId = ids.Of,
+            AssignedTransactionId = ids.Find,
             NextTransactionId = TransactionIds.Next,
             Seeded = new SessionRandom(),
             MaxConnections = _parts.Limits.Connections,

@@ -190,6 +190,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <param name="isLast">No statement follows before the transaction ends by itself.</param>
     public async Task<PgWritten> WriteAsync(PgWrite write, bool isLast, CancellationToken cancellation)
     {
+        // As in PostgreSQL, the first write gives the transaction an ID that other sessions can see.
+        if (!Pending.HasChanges) _ = Settings.TransactionId(Began);
         await Large.SpillIfFullAsync(write.Caller, isSavepoint: false, cancellation).ConfigureAwait(false);
         var notifications = PendingNotifications;
         var isAlone = isLast && !IsInBlock && Pending is { HasChanges: false, Temporary: null } && notifications.IsEmpty && !Settings.ReadsOneMoment;

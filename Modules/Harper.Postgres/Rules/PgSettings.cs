@@ -101,6 +101,9 @@ internal sealed record PgSettings(string User, string Database)
     /// <summary>Returns the ID of the session's current transaction, given its start time.</summary>
     public Func<DateTimeOffset, long> TransactionId { get; init; } = _ => throw PgError.NotServed("txid_current in this place");
 
+    /// <summary>The same, without assigning one. Any thread may call it.</summary>
+    public Func<DateTimeOffset, long?> AssignedTransactionId { get; init; } = _ => null;
+
     /// <summary>Returns an ID above all that this node has given to transactions.</summary>
     public Func<long> NextTransactionId { get; init; } = () => throw PgError.NotServed("pg_snapshot_xmax in this place");
 

@@ -15,7 +15,7 @@ internal sealed class SessionActivity(TimeProvider time)
     {
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         if (query.Length > MaxQueryChars) query = query[..(char.IsLowSurrogate(query[MaxQueryChars]) ? MaxQueryChars - 1 : MaxQueryChars)];
-        _status = new Status("active", query, now, now, transaction.Began.ToUnixTimeMilliseconds(), transaction.Locks.SessionId);
+        _status = new Status("active", query, now, now, transaction.Began, transaction.Locks.SessionId);
     }
 
     public void BecomeIdle(PgTransaction transaction) => _status = _status with
@@ -36,7 +36,8 @@ internal sealed class SessionActivity(TimeProvider time)
             ClientAddress = AuditSource.AddressOf(session.Remote.Address),
             ClientPort = session.Remote.Port,
             SessionStart = _started,
-            TransactionStart = status.TransactionStart,
+            TransactionStart = status.TransactionStart?.ToUnixTimeMilliseconds(),
+            TransactionId = status.TransactionStart is { } began ? settings.AssignedTransactionId(began) : null,
             QueryStart = status.QueryStart,
             StateChange = status.Changed ?? _started,
             Query = status.Query,
@@ -44,5 +45,5 @@ internal sealed class SessionActivity(TimeProvider time)
     }
 
     private sealed record Status(
-        string State, string Query, long? Changed = null, long? QueryStart = null, long? TransactionStart = null, Guid LockOwner = default);
+        string State, string Query, long? Changed = null, long? QueryStart = null, DateTimeOffset? TransactionStart = null, Guid LockOwner = default);
 }

@@ -19,6 +19,9 @@ internal sealed record SqlSession(int Pid, string Node, string User, string Data
 
     public long? TransactionStart { get; init; }
 
+    /// <summary>Null until the transaction has written, or has asked for its ID.</summary>
+    public long? TransactionId { get; init; }
+
     public long? QueryStart { get; init; }
 
     public long StateChange { get; init; }

@@ -9,7 +9,7 @@ internal static class ActivityTables
     private const string SessionColumns =
         "*datid *datname:name *pid:int4 leader_pid:int4? *usesysid *usename:name *application_name:text *client_addr:inet client_hostname:text "
         + "*client_port:int4 *backend_start:timestamptz *xact_start:timestamptz *query_start:timestamptz *state_change:timestamptz "
-        + "*wait_event_type:text *wait_event:text *state:text backend_xid? backend_xmin? query_id:int8? *query:text *backend_type:text *node:text";
+        + "*wait_event_type:text *wait_event:text *state:text *backend_xid backend_xmin? query_id:int8? *query:text *backend_type:text *node:text";
 
     private const string LockColumns =
         "*locktype:text *database *relation *page:int4 *tuple:int2 virtualxid:text transactionid? *classid *objid *objsubid:int2 "
@@ -40,7 +40,7 @@ internal static class ActivityTables
             PgCatalog.OidOf(session.Database), session.Database, session.Pid, user, session.User, session.Application,
             PgText.Parse(session.ClientAddress, PgType.Inet, context), session.ClientPort,
             Time(session.SessionStart), Time(session.TransactionStart), Time(session.QueryStart), Time(session.StateChange),
-            waitType, waitEvent, session.State, session.Query ?? "<withheld>", "client backend", session.Node,
+            waitType, waitEvent, session.State, session.TransactionId & uint.MaxValue, session.Query ?? "<withheld>", "client backend", session.Node,
         ];
     }
 

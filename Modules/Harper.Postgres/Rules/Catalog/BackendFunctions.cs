@@ -32,6 +32,25 @@ internal static class BackendFunctions
         return new Typed(new SubQuery(QueryParser.AllOf(at, call), SubQueryKind.Value).Of(at), hasEffect ? PgType.Bool : PgType.Int4.Array);
     }
 
+    /// <summary>A snapshot is not a value here, so its functions take only a call of <c>pg_current_snapshot</c>.</summary>
+    public static bool IsOfSnapshot(PgTerm.Function call, string name) =>
+        call.Name == name && call.Arguments is [PgTerm.Function { Name: "pg_current_snapshot", Arguments: [] }];
+
+    /// <summary>The rows of <c>pg_snapshot_xip</c>, as a list.</summary>
+    public static Typed OpenTransactions(int at)
+    {
+        var rows = new Provided(scope => new MadeRows([MadeRows.Ordinal], 1, () => OpenTransactionsAsync(PgContext.Of(scope.Run))));
+        return new Typed(new SubQuery(QueryParser.AllOf(at, rows), SubQueryKind.List).Of(at), PgType.Int8);
+    }
+
+    private static async IAsyncEnumerable<object?[]> OpenTransactionsAsync(PgContext context)
+    {
+        var activity = await context.Activity.ConfigureAwait(false);
+        if (activity.Warnings is [var missing, ..]) throw PgError.Of("57P03", $"the open transactions are not known: {missing}");
+        var others = activity.Sessions.Where(session => session.Pid != context.Settings.ProcessId);
+        foreach (var id in others.Select(session => session.TransactionId).OfType<long>().Order()) yield return [PgValue.Whole(id, PgType.Int8)];
+    }
+
     private static async ValueTask<object?[]> CallAsync(string name, object?[] arguments, PgContext context)
     {
         if (arguments is not [{ } first, { } second, ..]) return [null];
