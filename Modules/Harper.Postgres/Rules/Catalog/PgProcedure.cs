@@ -38,7 +38,8 @@ internal sealed record PgProcedure(int Oid, string Name, string Arguments, int R
     public string Signature => $"{Name}({Arguments})";
 
     public static PgProcedure[] Of(PgType type) =>
-        ByType[type.IsComposite ? "record" : type.Category == 'E' ? "enum" : type.Name[0] == '_' ? "array" : type.Name];
+        ByType[type.IsComposite ? "record" : type.Category == 'E' ? "enum" : type.Name[0] == '_' ? "array"
+            : type.Name == "refcursor" ? "text" : type.Name];
 
     public static PgProcedure? Find(long oid) => All.FirstOrDefault(one => one.Oid == oid);
 
