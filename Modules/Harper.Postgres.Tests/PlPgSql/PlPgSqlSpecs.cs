@@ -76,6 +76,29 @@ public sealed partial class PlPgSqlSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task Concurrent_calls_that_retry_after_a_unique_violation_should_lose_no_update()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        await probe.AskAsync("""
+            CREATE TABLE hit (page int PRIMARY KEY, n int);
+            CREATE FUNCTION count_hit(wanted int) RETURNS int LANGUAGE plpgsql AS $$ DECLARE total int; BEGIN
+              INSERT INTO hit VALUES (wanted, 1); RETURN 1;
+            EXCEPTION WHEN unique_violation THEN
+              UPDATE hit SET n = n + 1 WHERE page = wanted RETURNING n INTO STRICT total; RETURN total;
+            END $$
+            """);
+        var sums = await Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
+        {
+            using var own = await PgProbe.LogInAsync(kennel.Node.Address);
+            var sum = 0;
+            for (var page = 0; page < 20; page++) sum += (await own.RowsAsync($"SELECT count_hit({page})"))[0] - '0';
+            return sum;
+        }));
+        Assert.Equal(20 * (1 + 2 + 3 + 4), sums.Sum());
+        Assert.Equal("20|80", await probe.RowsAsync("SELECT count(*), sum(n) FROM hit"));
+    }
+
+    [Fact]
     public async Task A_damaged_body_that_still_parses_should_cause_no_internal_error()
     {
         using var first = await PgProbe.LogInAsync(kennel.Node.Address);

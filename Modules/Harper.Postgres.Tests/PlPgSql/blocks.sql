@@ -70,7 +70,7 @@ DO $$ DECLARE r record; n numeric := 0; BEGIN
   n := n + r.m + length(r.t); END LOOP; RAISE INFO '% % % %', n, r.a, r.i, r.d; END $$
 DO $$ DECLARE n int; r record; BEGIN EXECUTE 'CREATE TABLE made (a int); INSERT INTO made VALUES (1), (2)'; GET DIAGNOSTICS n = ROW_COUNT;
   RAISE INFO '% %', n, found; EXECUTE format('SELECT sum(a) + $1, $2 FROM %I', 'made') INTO r USING n, 'x'; RAISE INFO '%', r; EXECUTE '';
-  FOR n IN EXECUTE 'SELECT a FROM made WHERE a > $1' USING 1 LOOP EXECUTE 'SELECT ($1).f1' USING ROW(n) INTO STRICT n; RAISE INFO '%', n; END LOOP; END $$
+  FOR n IN EXECUTE 'SELECT a FROM made WHERE a > $1' USING 1 LOOP EXECUTE 'SELECT $1 + 1' USING n INTO STRICT n; RAISE INFO '%', n; END LOOP; END $$
 DO $$ BEGIN EXECUTE NULL; END $$
 DO $$ BEGIN EXECUTE 'COMMIT'; END $$
 DO $$ DECLARE a int := 2; k int := 5; BEGIN ALTER TABLE made ADD b int CHECK (a > 0); CREATE TABLE copied AS SELECT k, made.a FROM made;

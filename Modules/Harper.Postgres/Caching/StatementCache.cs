@@ -127,7 +127,7 @@ internal sealed class StatementCache(IDatabaseDirectory databases, long maxBytes
         }
     }
 
-    private long SchemaVersion()
+    public long SchemaVersion()
     {
         if (_schemas is var known && known.AreCurrent(databases.All)) return known.Version;
         lock (_lock)

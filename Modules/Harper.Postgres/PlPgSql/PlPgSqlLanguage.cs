@@ -1,3 +1,4 @@
+using Harper.Core.Identity;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 
@@ -15,12 +16,10 @@ internal sealed class PlPgSqlLanguage : IRoutineLanguage
         try
         {
             var routine = new BoundRoutine(transaction.Settings.Database, PlRoutine.Inline(block.Code), [], PgType.Void);
-            await transaction.Locks.WithCurrentNamesAsync(() =>
-            {
-                using var current = session.HostOf(block, cancellation);
-                Instance.Validate(routine.Declaration, transaction.ContextOf(current));
-                return ValueTask.FromResult(true);
-            }).ConfigureAwait(false);
+
+            // Declarations and simple expressions name types and functions without a statement that would catch up for them.
+            await transaction.Locks.TryCatchUpAsync(new DatabaseName(routine.Database), cancellation).ConfigureAwait(false);
+            using (var host = session.HostOf(block, cancellation)) Instance.Validate(routine.Declaration, transaction.ContextOf(host));
             var context = new PgContext(host: null, transaction.Settings, transaction.Began);
             await session.Routines.CallAsync(new RoutineCall(routine, [], context, cancellation)).ConfigureAwait(false);
             return "DO";

@@ -22,6 +22,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     private readonly PgTransaction _transaction = session.Transaction;
     private SqlHost? _host;
     private PgContext? _context;
+    private long _schemaVersion;
 
     public PgContext Context => _context ??= Open();
 
@@ -124,6 +125,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     /// <summary>Expressions need a catalog and a deadline, but no snapshot.</summary>
     private PgContext Open()
     {
+        _schemaVersion = session.Parts.Statements.SchemaVersion();
         _host = SqlHost.Of(call.Declaration.Name, null, session.Parts.Data, session.Caller, session.Parts.Sql);
         _host.Session.PendingSchema = _transaction.Pending.Schema;
         _host.Begin(call.Cancellation);
@@ -134,7 +136,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     {
         var isCurrent = _context is not null && ReferenceEquals(_context.Settings, _transaction.Settings) && _context.Began == _transaction.Began
             && ReferenceEquals(_context.Pending.Schema?.Changes, _transaction.Pending.Schema?.Changes);
-        if (!isCurrent) Dispose();
+        if (!isCurrent || _schemaVersion != session.Parts.Statements.SchemaVersion()) Dispose();
     }
 
     /// <summary>A statement enters the shared cache when it runs for the second time, which most statements of DO blocks never do.</summary>

@@ -205,6 +205,8 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
             return Typed.Of(value.At, parsed, to);
         }
 
+        if (value.Type == PgType.TriggerArguments && place == CastPlace.Explicit && to.Element is not null)
+            return to.Oid == value.Type.Oid ? value : throw PlTriggerVariables.LowerBoundLost("casting");
         if (PgCasts.PlaceOf(value.Offered, to) > place) return null;
         return PgCasts.IsBinaryCoercible(value.Type, to, context.Zone) ? new Typed(value.Value, to) : Builtin(value.At, PgFunctionCatalog.Cast, to, [value]);
     }
@@ -240,6 +242,8 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         if (name == "set_config" && !OnlySets) throw PgError.NotServed("set_config within a query", "give it a SELECT of its own", at);
         name = Collation.VariantOf(name, arguments);
         var choice = Choose(at, name, arguments);
+        if (choice.Result.Element is not null && name != "[:]" && Array.Exists(arguments, value => value.Type == PgType.TriggerArguments))
+            throw PlTriggerVariables.LowerBoundLost("building an array from");
         var function = PgFunctionCatalog.Find(new(name, choice.Types, choice.Result), choice)!;
         var result = Call(at, function, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type))]);
         return choice.Function.Native is { } native && result.Value is Call call

@@ -140,9 +140,23 @@ internal sealed class WriteLowering
         return new ChangePlan(new SelectStatement(items, from.Sources, _statement.Guards.OfRows(from.Sources, where)) { With = _with }, columns, use.Used[1..]);
     }
 
+    /// <summary>Expands the rows in <c>VALUES (NEW.*)</c>.</summary>
+    private PgQuery.Values WithFields(PgQuery.Values values)
+    {
+        if (!values.Rows.Exists(row => row.Exists(IsStar))) return values;
+        return values with { Rows = values.Rows.ConvertAll(row => row.SelectMany(term => IsStar(term) ? FieldsOf(term) : [term]).ToList()) };
+
+        static bool IsStar(PgTerm term) => term is PgTerm.Star { Table: [_, ..] } or PgTerm.Member { IsStar: true };
+
+        IEnumerable<PgTerm> FieldsOf(PgTerm star) =>
+            new TermLowering(_scope.In("VALUES")).FieldsOf(star).Select(field => new BoundField(star.At, field));
+    }
+
+    private sealed record BoundField(int At, Typed Value) : PgTerm(At);
+
     private void Lower(PgStatement.Insert insert)
     {
-        var (queries, values) = (new QueryLowering(_scope), insert.Rows is PgQuery.Values { IsBare: true } bare ? bare : null);
+        var (queries, values) = (new QueryLowering(_scope), insert.Rows is PgQuery.Values { IsBare: true } bare ? WithFields(bare) : null);
         var rows = values is null ? queries.Lower(insert.Rows) : null;
         var width = rows?.Columns.Count ?? QueryLowering.WidthOf(values!);
         var columns = Inserted = Targets(insert.Columns, width);
@@ -158,7 +172,8 @@ internal sealed class WriteLowering
         if (Table.Find(Table.Definition.PrimaryKey) is { IsBlank: true } key) key.Expect(Sorts.Whole);
         if (insert.Conflict is { } conflict) Lower(conflict, insert.Table);
 
-        Typed Listed(PgColumn column, PgTerm term) => term is not PgTerm.Default ? Given(column, _scope.In("VALUES").Lower(term))
+        Typed Listed(PgColumn column, PgTerm term) => term is BoundField field ? Given(column, field.Value)
+            : term is not PgTerm.Default ? Given(column, _scope.In("VALUES").Lower(term))
             : DeclarationOf(column) is null ? Typed.Of(term.At, ConstantDefault(column.Name), PgType.Text) : DefaultOf(column, term.At);
 
         Typed Given(PgColumn column, Typed value) => (DeclarationOf(column), insert.Overriding, Assigned(column, value)) switch

@@ -96,7 +96,7 @@ internal sealed class PlBindings(PlProgram program)
     private Bound Bind(PlSql sql, PgType[] types)
     {
         var (bound, held) = (new Bound(types), _run.Held);
-        if ((_scope.HasSession && sql.Statement.CallsRoutines) || sql.Statement.Calls.Exists(NeedsStatement)) return bound;
+        if (sql.Statement.Calls.Exists(NeedsStatement)) return bound;
         try
         {
             var lowering = new PgLowering(_context!, _run, types, []) { Placeholders = bound.Placeholders, ParametersAreFields = true };

@@ -10,6 +10,10 @@ internal static class PlTriggerVariables
         ("tg_table_schema", PgType.Identifier), ("tg_nargs", PgType.Int4), ("tg_argv", PgType.TriggerArguments),
     ];
 
+    /// <summary>Only its type knows that TG_ARGV begins at 0, so another array type would shift its subscripts.</summary>
+    public static Operations.OperationError LowerBoundLost(string use) =>
+        PgError.NotServed($"{use} the whole TG_ARGV", "use the slice TG_ARGV[0:], whose first subscript is 1");
+
     /// <summary>In the order of <see cref="All"/>.</summary>
     public static object?[] ValuesOf(TriggerData trigger) =>
     [

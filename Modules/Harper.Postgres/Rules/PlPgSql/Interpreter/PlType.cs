@@ -34,7 +34,7 @@ internal readonly record struct PlType(PgType Type, Func<object, object?>? Sizin
         var (value, from) = given;
         if (Type == PgType.Record) return AsRecord(given);
         if (from == PgType.TriggerArguments && Type.Element is not null)
-            return Type.Oid == from.Oid ? given : throw PgError.NotServed($"assigning TG_ARGV to {Type}", "use text[], or the slice TG_ARGV[0:]");
+            return Type.Oid == from.Oid ? given : throw PlTriggerVariables.LowerBoundLost("casting");
         if (from != Type && value is not null)
         {
             value = from.Form == PgForm.Record && Type.Form == PgForm.Record ? ConvertRow(given, context)
