@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Harper.Host.Configuration;
 
@@ -20,6 +21,11 @@ internal static class ScalarTypes
         if (!char.IsAsciiDigit(text[^1]) || !(char.IsAsciiDigit(text[0]) || text[0] is '-' or '+' or '.')) return text;
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var integer)) return integer;
         if (!double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) || !double.IsFinite(number)) return text;
-        return BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var whole) ? whole : (object)number;
+        return text.Contains('.') ? number : BigIntegerOr(number, text);
     }
+
+    /// <summary>Not inlined, so that an ordinary configuration does not load the library of big numbers.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static object BigIntegerOr(double number, string text) =>
+        BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var whole) ? whole : (object)number;
 }

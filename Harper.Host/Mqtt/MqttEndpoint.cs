@@ -25,6 +25,8 @@ internal sealed class MqttEndpoint(
         request.Headers.SecWebSocketProtocol.Count > 0 && SocketRequests.IsWebSocket(request) && request.Headers.SecWebSocketVersion == "13"
         && Offered(request) is [_, ..] offered && offered.All(name => name.StartsWith("mqtt", StringComparison.OrdinalIgnoreCase));
 
+    public void RecoverSessions() => broker.Value.Recover();
+
     public Task ServeAsync(ConnectionContext connection)
     {
         var remote = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;

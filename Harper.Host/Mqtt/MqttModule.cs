@@ -22,11 +22,10 @@ namespace Harper.Host.Mqtt;
 internal sealed class MqttModule(HarperConfig config) : INodeModule
 {
     /// <summary>Early connections wait for it. Null: the start has failed.</summary>
-    private readonly TaskCompletionSource<MqttEndpoint?> _endpoint = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Lazy<MqttBroker>? _broker;
+    private readonly TaskCompletionSource<Lazy<MqttEndpoint>?> _endpoint = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Null until the first client comes.</summary>
-    private MqttBroker? Running => _broker is { IsValueCreated: true } ? _broker.Value : null;
+    private volatile MqttBroker? _broker;
 
     public IEnumerable<HttpListenerOptions> Listeners(SecurityComposition security, ILoggerFactory loggers)
     {
@@ -38,17 +37,25 @@ internal sealed class MqttModule(HarperConfig config) : INodeModule
     public void Register(ModuleContext node)
     {
         if (config.Mqtt.Port is not null || config.Mqtt.SecurePort is not null) node.Status.Add(() => [new PartStatus("mqtt")]);
-        node.Cluster.AddAlarms(() => Running?.Alarms() ?? []);
-        node.Monitoring.AddMetrics(reading => Running?.Meter.AddTo(reading));
+        node.Cluster.AddAlarms(() => _broker?.Alarms() ?? []);
+        node.Monitoring.AddMetrics(reading => _broker?.Meter.AddTo(reading));
         if (config.Get<bool>(ConfigCatalogue.MqttWebSocket)) node.Middleware.Add(WithWebSockets);
     }
 
     public void Serve(ModuleContext node)
     {
+        var startedAt = Environment.TickCount64;
+        var endpoint = new Lazy<MqttEndpoint>(() => CreateEndpoint(node, startedAt));
+        _endpoint.SetResult(endpoint);
+        if (node.Running.Services.Databases.Find(DatabaseName.Mqtt) is not null) endpoint.Value.RecoverSessions();
+    }
+
+    /// <summary>Loads the module's assembly, which a node without MQTT clients does not need.</summary>
+    private MqttEndpoint CreateEndpoint(ModuleContext node, long startedAt)
+    {
         var (services, others, authentication) = (node.Running.Services, node.Cluster.Others, node.Authentication);
         var (isOpen, role) = (!config.Get<bool>(ConfigCatalogue.MqttRequiresLogIn), config.Get<string>(ConfigCatalogue.MqttAnonymousRole));
-        var startedAt = Environment.TickCount64;
-        _broker = new(() => new MqttBroker(new MqttParts
+        var broker = new Lazy<MqttBroker>(() => _broker = new MqttBroker(new MqttParts
         {
             Self = services.Self,
             StartedAt = startedAt,
@@ -65,8 +72,7 @@ internal sealed class MqttModule(HarperConfig config) : INodeModule
             Adopt = node.Running.AdoptAsync,
             Log = node.Loggers.CreateLogger<MqttBroker>(),
         }));
-        _endpoint.SetResult(new MqttEndpoint(_broker, authentication, isOpen ? Anonymous : null, node.Security.MqttClients, node.DataPort));
-        if (services.Databases.Find(MqttTables.Name) is not null) _broker.Value.Recover();
+        return new MqttEndpoint(broker, authentication, isOpen ? Anonymous : null, node.Security.MqttClients, node.DataPort);
 
         int ConnectedPeers(DatabaseName database) =>
             services.Members.Of(database)?.Count(peer => peer.AwaySinceMs is null && !others.IsOriginal(peer.Name)) ?? 0;
@@ -87,23 +93,23 @@ internal sealed class MqttModule(HarperConfig config) : INodeModule
             : isOpen ? Anonymous().Caller : null;
     }
 
-    public Task MoveClientsAsync(bool isLeaving) => Running?.MoveClientsAsync(isLeaving) ?? Task.CompletedTask;
+    public Task MoveClientsAsync(bool isLeaving) => _broker?.MoveClientsAsync(isLeaving) ?? Task.CompletedTask;
 
     public ValueTask DisconnectAsync()
     {
         _endpoint.TrySetResult(null);
-        return Running?.DisposeAsync() ?? default;
+        return _broker?.DisposeAsync() ?? default;
     }
 
     /// <summary>Takes the WebSockets of MQTT out of the requests to the data port.</summary>
     private RequestDelegate WithWebSockets(RequestDelegate rest) =>
-        context => MqttEndpoint.IsAskedFor(context.Request) ? _endpoint.Task.Result!.ServeAsync(context) : rest(context);
+        context => MqttEndpoint.IsAskedFor(context.Request) ? _endpoint.Task.Result!.Value.ServeAsync(context) : rest(context);
 
     private HttpListenerOptions Listener(ConfigKey key, ListenAddress address) =>
         new(key.Path, address) { Protocol = ServeAsync, MaxConnections = MqttSettings.ConnectionsOf(config), OwnThreads = 0, UnreadBytes = 64 << 10 };
 
     private async Task ServeAsync(ConnectionContext connection)
     {
-        if (await _endpoint.Task.ConfigureAwait(false) is { } endpoint) await endpoint.ServeAsync(connection).ConfigureAwait(false);
+        if (await _endpoint.Task.ConfigureAwait(false) is { } endpoint) await endpoint.Value.ServeAsync(connection).ConfigureAwait(false);
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Formats.Cbor;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Harper.Core.Values;
@@ -15,6 +16,12 @@ internal sealed class CborAnswer : IAnswerForm
     private const byte BeginList = 0x9F, Break = 0xFF;
 
     private readonly CborWriter _writer = new(CborConformanceMode.Lax, convertIndefiniteLengthEncodings: true);
+
+    /// <summary>Inlined, this would load the CBOR library for the first response of any type.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public CborAnswer()
+    {
+    }
 
     public void BeginArray(IBufferWriter<byte> output) => output.Write([BeginList]);
 
