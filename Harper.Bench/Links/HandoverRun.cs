@@ -16,7 +16,9 @@ internal sealed class HandoverRun(RegionRun cluster, Pgbench pgbench, string fol
     public void Prepare()
     {
         pgbench.Fill(new Targets([cluster.Leader]), scale: 1);
-        Measure(cluster.Nodes, seconds: 5, () => { });
+
+        // Until the JIT has optimized the hot code, transactions stall without any event.
+        Measure(cluster.Nodes, seconds: 30, () => { });
     }
 
     public static void TransferTo(BenchNode node)

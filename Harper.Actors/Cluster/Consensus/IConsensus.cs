@@ -135,6 +135,9 @@ internal interface IAgreedMachine
     /// <summary>Called about once a second at the leader, beside all other calls, for work that no request asks for.</summary>
     Task TendAsync(ILeadership lead) => Task.CompletedTask;
 
+    /// <summary>The types whose code the first requests to a new leader run.</summary>
+    IEnumerable<Type> LeaderTypes => [];
+
     /// <summary>Called at the successor before a transfer. Completes when this node could answer requests without delay.</summary>
     Task PrepareToLeadAsync(CancellationToken cancellation) => Task.CompletedTask;
 

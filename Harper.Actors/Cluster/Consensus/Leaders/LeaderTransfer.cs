@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Harper.Core.Consensus;
 using Harper.Core.Identity;
 using Microsoft.Extensions.Logging;
@@ -16,10 +15,13 @@ internal sealed class LeaderTransfer(RaftGroup raft, Fellows fellows, ILogger lo
     /// <exception cref="VoterLinkException">It does not. Unless it was found unready, the voters hold an ordinary election.</exception>
     public async Task RunAsync(Leadership lead, LeaderMove move)
     {
+        // This node may never have been a follower either.
+        var warmup = LeaderWarmup.RunAsync(raft.Machines.All, log);
         await CallAsync(move.To, VoterCall.PrepareTransfer, to => to.Long(raft.Log.Committed)).ConfigureAwait(false);
+        await warmup.ConfigureAwait(false);
         if (!lead.TryClose()) throw new VoterLinkException("the leader is already changing");
         log.LogInformation("Transferring the leadership to {Successor}, because {Reason}", move.To, move.Reason);
-        ImmutableDictionary<AgreedTopic, ReadOnlyMemory<byte>> states = [];
+        List<Handover.State> states = [];
         try
         {
             if (await lead.DrainAsync().ConfigureAwait(false)) states = ExportStates(lead);
@@ -39,6 +41,7 @@ internal sealed class LeaderTransfer(RaftGroup raft, Fellows fellows, ILogger lo
     public async Task PrepareAsync(long committed)
     {
         if (raft.IsStopping) throw new VoterLinkException("it is shutting down");
+        await LeaderWarmup.RunAsync(raft.Machines.All, log).ConfigureAwait(false);
         using var deadline = new CancellationTokenSource(CatchUpDeadline);
         try
         {
@@ -62,13 +65,13 @@ internal sealed class LeaderTransfer(RaftGroup raft, Fellows fellows, ILogger lo
     private bool HasWholeLog(NodeName successor, Leadership lead) => raft.Members.Any(member =>
         member.Voter.Name == successor && member.Progress.Term == lead.Term && member.Progress.Stored >= raft.Log.Last);
 
-    private ImmutableDictionary<AgreedTopic, ReadOnlyMemory<byte>> ExportStates(Leadership lead)
+    private List<Handover.State> ExportStates(Leadership lead)
     {
-        ImmutableDictionary<AgreedTopic, ReadOnlyMemory<byte>> states = [];
+        List<Handover.State> states = [];
         foreach (var topic in raft.Machines.Topics)
         {
             if (raft.Machines[topic].TryExport(lead, out var state) && state.Length <= MostStateBytes)
-                states = states.Add(topic, state);
+                states.Add(new Handover.State(topic, state));
         }
 
         return states;

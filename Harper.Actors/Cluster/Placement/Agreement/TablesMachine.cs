@@ -51,6 +51,13 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     /// <summary>How many sessions and writes wait for a lock. Only the leader has any.</summary>
     public int LockWaiters => _terms.Where(each => !each.Key.Lost.IsCancellationRequested).Sum(each => each.Value.Locks.Waiters);
 
+    public IEnumerable<Type> LeaderTypes =>
+    [
+        typeof(TablesMachine), typeof(Rounds), typeof(DraftResolution), typeof(Proposal), typeof(Decision),
+        typeof(LeaderLocks), typeof(LockSessions), typeof(LockQueues), typeof(TransferredLocks), typeof(RequiredLocks),
+        typeof(LeaderReadLeases), typeof(GrantedReadLeases),
+    ];
+
     public DecidedChanges? Find(DatabaseName database) => _decided.GetValueOrDefault(database);
 
     /// <summary>Null: this node has not decided for the database lately.</summary>

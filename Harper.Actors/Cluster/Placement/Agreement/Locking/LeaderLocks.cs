@@ -141,7 +141,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
 
     private static LockSessions Open(ILeadership lead, bool mayHaveHolders)
     {
-        if (lead.Handover is not { } handover || !handover.States.TryGetValue(AgreedTopic.Tables, out var state))
+        if (lead.Handover is not { } handover || handover.States.Find(each => each.Topic == AgreedTopic.Tables) is not { Bytes: var state })
             return new LockSessions(lead.Term, lead.EarlierTerm, mayHaveHolders ? NowMs + ReclaimMs : 0);
         var sessions = new LockSessions(lead.Term, lead.EarlierTerm, opensAtMs: 0);
         sessions.Import(state.Span, NowMs);
