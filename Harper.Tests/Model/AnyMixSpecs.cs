@@ -97,6 +97,14 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         Assert.True(TinyThresholds.WasCrossed(BufferedWrites) && TinyThresholds.WasCrossed(IntentBatch));
     }
 
+    [Fact]
+    [Slow]
+    public async Task Triggers_should_keep_the_laws() => Assert.Null(await searcher.SearchAsync(
+    [
+        new DeleteUnderTrigger('a', Via.Rest, 1), new DeleteUnderTrigger('b', Via.Sql, 1), new DeleteUnderTrigger('b', Via.Postgres, 1),
+        new WriteKin('a', Via.Rest, Family.Children, new Kin(2, null), IsDeleted: true), new DeleteUnderTrigger('a', Via.Operations, 2),
+    ]));
+
     /// <summary>A history that cannot be run fails a soak too, but the hours after it are not given up.</summary>
     private async Task<string?> SearchInSoakAsync(List<Step> history)
     {

@@ -45,6 +45,9 @@ internal enum Law
     /// <summary>Every road takes exactly the writes that keep what SQL has declared, with their defaults and the actions of foreign keys.</summary>
     ConstraintsHold,
 
+    /// <summary>A write fires each trigger once for each row, or is refused.</summary>
+    TriggersFireOnce,
+
     /// <summary>A restore from the bucket has the writes of all nodes up to its moment, and no others.</summary>
     MomentsComeBack,
 

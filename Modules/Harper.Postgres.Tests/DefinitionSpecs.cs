@@ -17,8 +17,6 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("CREATE FOREIGN TABLE t (id int) SERVER s", "CREATE FOREIGN TABLE is")]
     [InlineData("CREATE EXTENSION hstore", "CREATE EXTENSION is")]
     [InlineData("CREATE OR REPLACE FUNCTION f() RETURNS int AS 'SELECT 1' LANGUAGE sql", "CREATE OR REPLACE FUNCTION is")]
-    [InlineData("DROP TRIGGER t ON dog", "DROP TRIGGER is")]
-    [InlineData("ALTER TABLE dog DISABLE TRIGGER ALL", "SET session_replication_role = replica")]
     [InlineData("COMMENT ON EXTENSION hstore IS 'x'", "COMMENT ON EXTENSION is")]
     [InlineData("CREATE TABLE t (id int) PARTITION BY RANGE (id)", "PARTITION BY")]
     [InlineData("CREATE TABLE t (id int, EXCLUDE USING gist (id WITH =))", "EXCLUDE")]

@@ -46,6 +46,8 @@ internal sealed class Family
 
     public bool Has(string table, int key) => (table == Parents ? _parents : _children).Exists(row => row.Id == key);
 
+    public List<int> ChildrenOf(int parent) => [.. _children.Where(child => child.Parent == parent).Select(child => child.Id).Order()];
+
     public void ChangeAll(Converter<Kin, Kin> change) => (_parents, _children) = (_parents.ConvertAll(change), _children.ConvertAll(change));
 
     /// <returns>False: the write breaks a constraint, and has changed nothing.</returns>
@@ -130,7 +132,7 @@ internal sealed record WriteKin(char Node, Via Road, string Table, Kin Row, bool
 
     public override string ToString() => $"{Node}, by {Road}: {(IsDeleted ? "delete" : "write")} {Row} in {Table}";
 
-    private Task SendAsync(RealNode node, bool exists)
+    public Task SendAsync(RealNode node, bool exists)
     {
         Dictionary<string, object?> values = new() { ["id"] = Row.Id, ["code"] = Row.Code };
         if (Table == Family.Children)

@@ -71,6 +71,7 @@ internal sealed class StatementCache(IDatabaseDirectory databases, long maxBytes
     public CachedStatement? Find(PgPrepared prepared, PgSession session, PgSettings settings)
     {
         if (prepared.Cached is null || session.Transaction.Pending is not { Schema: null, Temporary: null } || !settings.HasRowSecurity) return null;
+        if (session.Transaction.TriggerState.IsNamedBy(prepared.Statement)) return null;
         if (prepared.Cached.IsEvicted) prepared.Cached = Add(prepared.Statement, prepared.Statement);
         return prepared.Cached!.VariantFor(new BindingScope(SchemaVersion(), session.Caller.Sight, settings), prepared.Types);
     }

@@ -162,6 +162,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     private async ValueTask CommitChangesAsync()
     {
         if (Transaction.Pending.HasChanges) await CheckRightsAsync().ConfigureAwait(false);
+        if (!Transaction.Pending.Deferred.Triggers.IsEmpty) await Triggers.BeforeCommitAsync().ConfigureAwait(false);
         var builds = Transaction.Pending.Schema is var (name, changes) && Parts.Data.Databases.Find(name) is { } database
             ? new IndexBuildWait(database, changes.Tables) : null;
         if (_isTerminated) throw Terminated();

@@ -22,6 +22,7 @@ internal static class PgConstraintModes
         var names = statement.Constraints.ConvertAll(path => path[^1].Value);
         if (!statement.IsDeferred)
         {
+            await session.Triggers.FireDeferredAsync(names, cancellation).ConfigureAwait(false);
             await transaction.Large.CheckDeferredAsync(session.Caller, check => names is [] || names.Contains(check.Constraint), cancellation)
                 .ConfigureAwait(false);
         }
@@ -83,6 +84,7 @@ internal static class PgConstraintModes
     [
         .. table.Indexes.Where(index => index.Role >= IndexRole.UniqueConstraint).Select(index => (index.Name, index.Deferral)),
         .. table.ForeignKeys.Select(key => (key.Name, key.Deferral)),
+        .. table.AllTriggers.Where(trigger => trigger.Deferral is not null).Select(trigger => (trigger.Name, trigger.Deferral!.Value)),
         .. table.OwnChecks.Select(check => (check.Name, Deferral.NotDeferrable)),
     ];
 }

@@ -61,6 +61,7 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
     public async Task<string> ChangeAsync(IDatabaseHandle database, Action<SchemaDraft> edit, CancellationToken cancellation)
     {
         _held.Clear();
+        var triggers = _statement is Truncate ? new TruncateTriggers(session, cancellation) : null;
         while (true)
         {
             using var host = session.HostOf(_statement, cancellation);
@@ -84,9 +85,12 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
                 throw PgError.NotServed($"{extended} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             var isPermanent = !rows.Names.All(draft.IsTemporary);
             if (isPermanent) _transaction.Pending.AdmitDefinition(database.Name);
+            if (_statement is not Comment) session.Triggers.RefuseInUse(_statement.Tag, database.Name, rows.Names);
             if (isPermanent && await LockAsync(database.Name, rows, cancellation).ConfigureAwait(false)) continue;
+            if (triggers is not null && await triggers.FireBeforeAsync(draft).ConfigureAwait(false)) continue;
             if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, cancellation).ApplyAsync(rows).ConfigureAwait(false);
             foreach (var (state, words) in draft.Notices) Tell(state, words);
+            if (triggers is not null) await triggers.FireAfterAsync().ConfigureAwait(false);
             return _statement is CreateTableAs { HasData: true } create && rows.Changed is not []
                 ? await FillAsync(create, draft.Database, draft.NameFor(create.Name), portal.Values(lowering.Context)).ConfigureAwait(false) : _statement.Tag;
         }
@@ -229,7 +233,7 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
         Drop { IsConcurrent: true } => LockMode.ShareUpdateExclusive,
         Alter { Steps: [_, ..] steps } when steps.TrueForAll(step => step is PgAlteration.ValidateConstraint) =>
             rows.ValidatesUncommittedRows ? LockMode.ShareRowExclusive : LockMode.ShareUpdateExclusive,
-        CreateIndex or Comment => LockMode.ShareRowExclusive,
+        CreateIndex or Comment or TriggerDefinition.CreateTrigger or Alter { Steps: [SetTriggerMode] } => LockMode.ShareRowExclusive,
         _ => LockMode.AccessExclusive,
     };
 

@@ -88,6 +88,8 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
             if (life.Began != 0) changes = changes.HavingRead(life.Table, stage.ReadAt);
         }
 
+        foreach (var (before, after) in rows.Changed)
+            if (before is not null && before.Triggers != after.Triggers && rows.Written.Contains(before.Name)) pending = pending.UnderTriggersOf(before, after);
         _transaction.Define(pending.Under(_database, changes.With(draft.Before, draft.Schema), rows.Folded));
         temporary.Finish(_database, statement, cancellation);
     }

@@ -49,6 +49,10 @@ internal sealed class RoutineRunner(PgSession session)
         var mayEnd = routine is { IsProcedure: true, Language: not "sql", IsSecurityDefiner: false, Settings: [] } && MayEndTransaction;
         var definer = routine.IsSecurityDefiner && routine.Owner != UserOf(caller) ? OwnerOf(routine) : null;
         _frame = new Frame(routine, Depth + 1, snapshot, mayEnd, definer is not null || outer?.HasOtherUser == true);
+
+        // Only the trigger's own function sees its transition tables.
+        var trigger = _transaction.TriggerState;
+        if (call.Trigger is null && trigger.Tables is not []) _transaction.TriggerState = trigger with { Tables = [] };
         var changesStack = Depth % LevelsPerStack == 0;
         try
         {
@@ -64,6 +68,7 @@ internal sealed class RoutineRunner(PgSession session)
         finally
         {
             _frame = outer;
+            _transaction.TriggerState = trigger;
             if (definer is not null) Become(caller, before.CurrentUser);
             if (routine.Settings is not []) Restore(routine, before);
             _transaction.ForbidReplay();

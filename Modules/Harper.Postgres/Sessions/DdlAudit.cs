@@ -71,6 +71,7 @@ internal sealed class DdlAudit(PgSession session)
         RoutineDefinition.RenameRoutine rename => DetailOf(rename.Step),
         RoutineDefinition.SetOwner change => $" owner={change.Owner}",
         RoutineDefinition.SetPrivilege change => $" users={string.Join(',', change.Users)}",
+        TriggerDefinition trigger => $" trigger={trigger.Name}",
         Alter alter => string.Concat(alter.Steps.Select(DetailOf)),
         _ => "",
     };
@@ -79,6 +80,7 @@ internal sealed class DdlAudit(PgSession session)
     {
         PgAlteration.Rename { IsOfSchema: true } move => $" set_schema={move.To}",
         PgAlteration.Rename rename => $" rename_to={rename.To}",
+        SetTriggerMode change => $" trigger={change.Name ?? "*"} mode={change.Mode.ToString().ToLowerInvariant()}",
         PgAlteration.AddColumn add => $" add_column={add.Name}",
         PgAlteration.DropColumn drop => $" drop_column={drop.Column}",
         PgAlteration.RenameColumn rename => $" rename_column={rename.Column} to={rename.To}",
@@ -109,6 +111,7 @@ internal sealed class DdlAudit(PgSession session)
             RoutineDefinition routine => routine.Targets.ConvertAll(target => target.Path),
             Alter alter => [alter.Name],
             Comment comment => [comment.Name],
+            TriggerDefinition trigger => [trigger.Table],
             Drop drop => drop.Objects,
             Truncate truncate => truncate.Objects,
             _ => [],

@@ -18,7 +18,7 @@ internal sealed class TriggerCalls(PgSession session)
     /// <summary>Whether a call could read or write anything but its own row.</summary>
     public static bool MayRunQueries(TriggerDeclaration trigger, DatabaseSchema schema)
     {
-        if (!trigger.ConditionRoutines.IsEmpty) return true;
+        if (trigger.ConditionRoutines.Any()) return true;
         if (trigger.IsBuiltIn) return false;
         var statements = schema.Routine(trigger.Function) is { } routine ? RoutineLanguages.Of(routine).StatementsOf(routine) : null;
         return statements?.All(one => one is PgStatement.Read { Tables: [], UsesSequences: false, CallsRoutines: false }) != true;
@@ -95,6 +95,23 @@ internal sealed class TriggerCalls(PgSession session)
         _transaction.SetConstraints(deferred with { Triggers = deferred.Triggers.Add(call), TriggerBytes = deferred.TriggerBytes + call.Bytes });
         session.Hold(0);
         return true;
+    }
+
+    /// <summary>The client can cancel deferred triggers, although not the commit. If one fails, the transaction ends.</summary>
+    public async Task BeforeCommitAsync()
+    {
+        try
+        {
+            var commit = new PgPortal(new PgPrepared(new PgStatement.Command("COMMIT"), [], null), _ => [], []);
+            using PgSession.RunningPortal? running = session.IsActive ? null : session.Watch(commit);
+            await FireDeferredAsync([], session.Cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            _transaction.RollBack();
+            session.Audit.RollBack();
+            throw;
+        }
     }
 
     /// <summary>Calls deferred triggers, and those that they defer in turn.</summary>

@@ -55,9 +55,11 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     internal override IEnumerable<string> RequiredRoutines => Expressions.Select(expression => expression.Text)
         .Concat(Columns.Select(column => column.Default)).SelectMany(RoutineReferences.IdsIn)
+        .Concat(AllTriggers.SelectMany(trigger => trigger.RequiredRoutines))
         .Concat(Indexes.SelectMany(index => index.Routines ?? []).Select(routine => routine.Id));
 
     internal override string? ExtendedFeature => IsMaterializedView ? "a materialized view"
+        : Triggers is not null ? "a trigger"
         : RowSecurity is not null ? "row-level security"
         : UserTypes.FeatureOf(Columns) ?? TextSearchUse.FeatureOf(Columns, Expressions.Select(expression => expression.Text));
 

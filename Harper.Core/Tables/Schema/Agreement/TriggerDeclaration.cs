@@ -29,9 +29,6 @@ internal sealed record TriggerDeclaration(string Name, TriggerEvents Events, str
     /// <summary>The condition after WHEN, in PostgreSQL's dialect.</summary>
     public string? Condition { get; init; }
 
-    /// <summary>The ids of the routines that the condition calls.</summary>
-    public ImmutableArray<string> ConditionRoutines { get; init; } = [];
-
     public string? OldTable { get; init; }
 
     public string? NewTable { get; init; }
@@ -41,7 +38,9 @@ internal sealed record TriggerDeclaration(string Name, TriggerEvents Events, str
 
     public string? Comment { get; init; }
 
-    internal IEnumerable<string> RequiredRoutines => IsBuiltIn ? ConditionRoutines : ConditionRoutines.Add(Function);
+    internal IEnumerable<string> ConditionRoutines => RoutineReferences.IdsIn(Condition);
+
+    internal IEnumerable<string> RequiredRoutines => IsBuiltIn ? ConditionRoutines : ConditionRoutines.Append(Function);
 
     internal bool HasTransitionTables => OldTable is not null || NewTable is not null;
 

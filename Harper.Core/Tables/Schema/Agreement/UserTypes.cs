@@ -69,7 +69,7 @@ internal static partial class UserTypes
     /// <summary>The stored expressions and queries that its author wrote.</summary>
     public static IEnumerable<string> TextsOf(Declaration declared) => (declared switch
     {
-        TableDeclaration table => table.Columns.Select(column => column.OwnDefault)
+        TableDeclaration table => table.Columns.Select(column => column.OwnDefault).Concat(table.AllTriggers.Select(trigger => trigger.Condition))
             .Concat((table with { Checks = [.. table.OwnChecks] }).Expressions.Select(expression => expression.Text)),
         ViewDeclaration view => [view.Query],
         DomainDeclaration domain => domain.Checks.Select(string? (check) => check.Condition.Text).Append(domain.Default),

@@ -12,6 +12,7 @@ internal readonly record struct CatalogOwner(string Database, string StoredName,
     {
         PgIndex index => Of(index.Table),
         PgConstraint constraint => Of(constraint.Table),
+        PgTrigger trigger => Of(trigger.Table),
         PgDefault value => Of(value.Table),
         PgEnum type => new(type.Home.Database, type.Declared.Name, IsType: true),
         PgUserType type => new(type.Home.Database, type.Declared.Name, IsType: true),

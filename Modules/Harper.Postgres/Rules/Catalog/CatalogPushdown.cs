@@ -17,7 +17,7 @@ internal sealed class CatalogPushdown(PgScope outer)
     private static readonly HashSet<string> OidColumns =
     [
         "pg_class.oid", "pg_attribute.attrelid", "pg_index.indrelid", "pg_index.indexrelid", "pg_constraint.oid", "pg_constraint.conrelid",
-        "pg_attrdef.oid", "pg_attrdef.adrelid", "pg_description.objoid", "pg_sequence.seqrelid",
+        "pg_attrdef.oid", "pg_attrdef.adrelid", "pg_description.objoid", "pg_sequence.seqrelid", "pg_trigger.tgrelid",
     ];
 
     /// <summary>The columns that hold the name of a relation of their row's owner.</summary>

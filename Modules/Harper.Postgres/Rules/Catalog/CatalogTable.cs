@@ -41,7 +41,7 @@ internal sealed class CatalogTable(string name, string columns, Func<PgContext, 
 
     public static bool NamesSchema(string? column) =>
         column is "nspname" or "schemaname" or "schema_name" or "table_schema" or "constraint_schema" or "sequence_schema"
-            or "routine_schema" or "specific_schema";
+            or "routine_schema" or "specific_schema" or "trigger_schema" or "event_object_schema";
 
     /// <summary>A table of <c>information_schema</c> for the dialect of the other APIs; null: the source is none.</summary>
     public static RowSource? Standard(TableSource source, ISqlHost host) =>

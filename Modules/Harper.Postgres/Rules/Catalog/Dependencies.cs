@@ -13,8 +13,14 @@ internal sealed class Dependencies(PgCatalog catalog)
 
     public IEnumerable<object?[]> Rows => catalog.Objects.SelectMany(Of).Concat(RoutineTables.DependenciesIn(catalog));
 
-    public static int ClassOf(PgObject one) =>
-        one switch { PgEnum or PgUserType => Types, PgDefault => Defaults, PgConstraint or PgUserType.Check => Constraints, _ => Relations };
+    public static int ClassOf(PgObject one) => one switch
+    {
+        PgEnum or PgUserType => Types,
+        PgDefault => Defaults,
+        PgConstraint or PgUserType.Check => Constraints,
+        PgTrigger => PgTrigger.ClassOid,
+        _ => Relations,
+    };
 
     private static object?[] Row(PgObject one, string kind, PgObject other, int column = 0) =>
         [ClassOf(one), one.Oid, 0, ClassOf(other), other.Oid, column, kind];
@@ -42,6 +48,7 @@ internal sealed class Dependencies(PgCatalog catalog)
             .. OnColumns(key, Automatic, key.Table, key.Columns), .. OnColumns(key, Normal, key.Parent, key.Declared.ParentColumns),
             .. key.Index is { } index ? new[] { Row(key, Normal, index) } : [],
         ],
+        PgTrigger trigger => [Row(trigger, Automatic, trigger.Table)],
         PgConstraint check => OnColumns(check, Automatic, check.Table, check.Columns),
         _ => [],
     };

@@ -22,6 +22,9 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     /// <summary>The type of VALUE, if the expressions are those of a domain.</summary>
     public PgType? DomainBase { get; init; }
 
+    /// <summary>The expression names its columns through OLD and NEW.</summary>
+    public bool IsOfTrigger { get; init; }
+
     /// <param name="column">The type of the column whose default it is.</param>
     public string Print(string expression, PgType? column = null) => Assigned(StoredText.Parse(expression), column).Text;
 
@@ -47,6 +50,10 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
         PgTerm.Constant constant => Constant(PgText.Of(constant.Value!, constant.Type, context), constant.Type),
         PgTerm.Named when DomainBase is not null => new("VALUE", DomainBase),
         PgTerm.Member member => Field(Print(member.Value), member),
+        PgTerm.Named { Path: [var row, var name] } when IsOfTrigger && name.Among(table.Columns, column => column.Name) is [var column] =>
+            new($"{row.Value}.{PgNames.Quoted(column.Name)}", column.Type),
+        PgTerm.Named { Path: [var row] } when IsOfTrigger => new($"{row.Value}.*", table.RowType()!),
+        PgTerm.Star { Table: [var row] } when IsOfTrigger => new($"{row.Value}.*", table.RowType()!),
         PgTerm.Named named when named.Path[^1].Among(table.Columns, column => column.Name) is [var column] => new(PgNames.Quoted(column.Name), column.Type),
         PgTerm.Cast cast => Cast(cast),
         PgTerm.Function { Path: [_, _] path } call when RoutineLookup.Named(context.Catalog, path) is [var routine] => Routine(call, routine),

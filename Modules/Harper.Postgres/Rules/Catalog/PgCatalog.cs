@@ -409,6 +409,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         return
         [
             .. tables, .. tables.SelectMany(table => table.Indexes), .. others,
+            .. tables.SelectMany(PgTrigger.AllOf),
             .. tables.SelectMany(table => PgConstraint.AllOf(table, name => FindExactly(schema, name))),
             .. from table in tables
                from declared in table.DeclaredColumns

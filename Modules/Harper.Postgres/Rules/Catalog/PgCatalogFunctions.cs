@@ -23,6 +23,7 @@ internal static class PgCatalogFunctions
         Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]),
         Lax("set_config", "text text bool > text", a => a.Context.Set!(a.Text(0), a[1] as string, a[2] is true)) with { Volatility = Volatility.Volatile },
         .. NotificationFunctions.All,
+        Strict("pg_trigger_depth", "> int4", a => a.Context.Trigger.Depth),
         Strict("pg_backend_pid", "> int4", a => a.Context.Settings.ProcessId),
         Strict("pg_is_in_recovery pg_is_wal_replay_paused", "> bool", _ => false),
         Strict("pg_my_temp_schema", "> oid", a => a.Context.Catalog.HasTemporary ? PgCatalog.OidOf(TemporaryObjects.SchemaName) : 0),
@@ -68,14 +69,15 @@ internal static class PgCatalogFunctions
             a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Home.Database)).Sum(table => table.Bytes)),
         Strict("pg_size_pretty", "numeric > text", a => Pretty(a.Exact(0).ToDouble())),
 
-        // A node has no partitions, triggers or rules, so there is nothing to describe.
+        // A node has no partitions or rules, so there is nothing to describe.
         Rows("pg_partition_ancestors", "regclass > regclass", _ => Array.Empty<object>()),
-        Strict("pg_get_partkeydef pg_get_triggerdef pg_get_statisticsobjdef_columns pg_tablespace_location", "any ... > text", _ => null),
+        Strict("pg_get_partkeydef pg_get_statisticsobjdef_columns pg_tablespace_location", "any ... > text", _ => null),
     ];
 
     /// <summary>These give back the SQL that would declare something.</summary>
     private static IEnumerable<PgFunction> OfDefinitions =>
     [
+        Strict("pg_get_triggerdef", "oid bool? > text", a => (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgTrigger)?.Definition(a.Context, a[1] is true)),
         Strict("pg_get_indexdef", "oid int4? bool? > text", a => RelationOf(a, 0) is not PgIndex index ? null
             : a.Whole(1) == 0 ? index.Definition(a.Context, isPretty: a[2] is true)
             : index.Parts.ElementAtOrDefault((int)a.Whole(1) - 1) is { } part ? new ExpressionPrinter(index.Table, a.Context, a[2] is true).Part(part) : ""),

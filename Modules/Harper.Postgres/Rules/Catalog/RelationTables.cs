@@ -87,9 +87,9 @@ internal static class RelationTables
 
     private static CatalogTable[] Overviews =>
     [
-        new("pg_tables", "*schemaname:name *tablename:name *tableowner:name tablespace:name *hasindexes:bool hasrules:bool hastriggers:bool *rowsecurity:bool",
+        new("pg_tables", "*schemaname:name *tablename:name *tableowner:name tablespace:name *hasindexes:bool hasrules:bool *hastriggers:bool *rowsecurity:bool",
             all => all.Catalog.Tables.Where(one => !one.IsMaterializedView).Select(one => Row(one.Schema, one.Name, all.Settings.User, one.Indexes.Count > 0,
-                PgPolicy.SecurityOf(one) is { IsEnabled: true }))),
+                PgTrigger.AllOf(one).Any(), PgPolicy.SecurityOf(one) is { IsEnabled: true }))),
         new("pg_indexes", "*schemaname:name *tablename:name *indexname:name tablespace:name *indexdef:text",
             all => all.Catalog.Indexes.Select(one => Row(one.Schema, one.Table.Name, one.Name, one.Definition(all)))),
         new("pg_views", "*schemaname:name *viewname:name *viewowner:name *definition:text",
@@ -148,6 +148,7 @@ internal static class RelationTables
 
         // PostgreSQL keeps foreign keys by triggers, so tools look for them only in tables that have some.
         var related = catalog.Constraints.OfType<PgConstraint.ForeignKey>().Select(PgRelation (key) => key.Table).ToHashSet();
+        related.UnionWith(catalog.Objects.OfType<PgTrigger>().Select(trigger => trigger.Table));
         return catalog.Relations.Select(one => Row(
             one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind is "r" or "m" ? Heap : 0,
             (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.IsInTemporarySchema ? "t" : "p", one.Kind,

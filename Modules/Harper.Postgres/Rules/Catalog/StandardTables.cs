@@ -40,14 +40,13 @@ internal static class StandardTables
             select Row([.. NameOf(all, one), one.Type.ToString(), 8 * one.Type.Length, options[0], options[3], options[2], options[1], options[4]])),
         new("character_sets", "character_set_catalog:name character_set_schema:name character_set_name:name=UTF8", _ => [[]]),
         .. UserTypeTables.Standard,
-        new("triggers", "trigger_catalog:name trigger_schema:name trigger_name:name event_manipulation:varchar event_object_catalog:name "
-            + "event_object_schema:name event_object_table:name action_statement:varchar action_orientation:varchar action_timing:varchar"),
+        TriggerTables.Standard,
     ];
 
     private static CatalogTable[] OfConstraints =>
     [
         new("table_constraints", $"{Constraint} {Table} *constraint_type:varchar *is_deferrable:varchar *initially_deferred:varchar enforced:varchar=YES",
-            all => all.Catalog.Constraints.Select(one => Row(
+            all => all.Catalog.Constraints.Where(one => one.Kind != "t").Select(one => Row(
             [
                 .. NameOf(all, one), .. NameOf(all, one.Table), one.Title, Word(one.Deferral != Deferral.NotDeferrable),
                 Word(one.Deferral == Deferral.InitiallyDeferred),

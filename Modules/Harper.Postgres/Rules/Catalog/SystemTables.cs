@@ -73,8 +73,7 @@ internal static class SystemTables
         new("pg_range", "rngtypid rngsubtype rngmultitypid rngcollation"),
         new("pg_replication_slots", "slot_name:name plugin:name slot_type:text datoid database:name temporary:bool active:bool active_pid:int4"),
         new("pg_statistic_ext", "oid stxrelid stxname:name stxnamespace stxowner stxstattarget:int4 stxkeys:int2vector stxkind:_char"),
-        new("pg_trigger", "oid tgrelid tgparentid tgname:name tgfoid tgtype:int2 tgenabled:char tgisinternal:bool tgconstrrelid tgconstraint "
-            + "tgconstrindid tgdeferrable:bool tginitdeferred:bool tgnargs:int2 tgattr:int2vector tgqual:text tgoldtable:name tgnewtable:name"),
+        TriggerTables.Triggers,
     ];
 
     /// <summary>These have only the columns that <c>pg_dump</c> asks for.</summary>

@@ -72,6 +72,7 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         var old = Table.Find(step.Column.Value)?.Name ?? throw PgError.Of("42703", $"column \"{step.Column}\" does not exist");
         if (Table.Find(ObjectNames.CheckedColumn(step.To)) is not null) throw Twice(step.To);
         new ViewEdits(draft).FollowColumn(name, old, step.To);
+        new TriggerEdits(draft, name).FollowColumn(old, step.To);
         draft.Schema = draft.Schema.RenameColumn(name, old, step.To, text => StoredText.WithColumns(text, one => one.Value == old ? step.To : one.Value));
         new PolicyEdits(draft, name).FollowColumn(old, step.To);
     }
@@ -89,6 +90,8 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
             throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used by a generated column");
         if (new PolicyEdits(draft, name).Reading(before.Name).Any())
             throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used in a policy definition");
+        if (TriggerEdits.Naming(Table, before.Name).Any())
+            throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used in a trigger definition");
         new TableTerms(draft, stored).CheckConversion(column, value, isGiven: step.Using is not null);
         draft.Put(name, column with { Default = Retyped(before, column) });
         if (ViewEdits.Readers(draft.Schema, name, before.Name).Any())

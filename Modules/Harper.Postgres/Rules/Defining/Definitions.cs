@@ -10,6 +10,7 @@ internal static class Definitions
     {
         _ when NewPathOf(statement) is { } path => SchemaDraft.HomeFor(path, catalog).Database,
         RoutineDefinition routine => RoutineEdits.DatabaseOf(routine, catalog),
+        TriggerDefinition trigger => HomeOf(PgKind.Table, [trigger.Table], catalog),
         CreateIndex create => HomeOf(PgKind.Table, [create.Table], catalog),
         CreateDatabase create => DatabaseEdits.Named(create.Kind, create.Name, catalog),
         MaterializedViewDefinition.Refresh refresh => HomeOf(PgKind.Table, [refresh.Name], catalog),
@@ -27,7 +28,7 @@ internal static class Definitions
         Drop { Kind: PgKind.Database or PgKind.Schema } => ["drop_database"],
         Drop or Truncate => ["drop_table"],
         RoutineDefinition.DropRoutines => ["drop_table"],
-        Alter => ["create_table", "drop_table"],
+        Alter or TriggerDefinition => ["create_table", "drop_table"],
         Comment comment when DumpedOptions.AreIn(comment.Words) => ["create_table", "drop_table"],
         _ => ["create_table"],
     };
@@ -58,6 +59,7 @@ internal static class Definitions
                 break;
             case Drop { Kind: PgKind.Type or PgKind.Domain } drop: new Dropping(draft, drop.Cascades).Types(drop); break;
             case Drop drop: new Dropping(draft, drop.Cascades).Relations(drop.Kind, drop.Objects, drop.IsConditional); break;
+            case TriggerDefinition trigger: TriggerEdits.Apply(draft, trigger); break;
             case Truncate truncate: Empty(draft, truncate); break;
             case Comment comment: Describe(draft, comment); break;
         }
@@ -94,6 +96,7 @@ internal static class Definitions
         if (alter.Kind is PgKind.View or PgKind.Sequence or PgKind.MaterializedView) draft.Require(alter.Kind, alter.Name);
         switch (kind, alter.Steps)
         {
+            case (_, [SetTriggerMode { Name: null }]) when draft.Schema.Table(name) is null:
             case (_, [PgAlteration.Ignored { Column: null }]):
             case (_, [PolicyStep.Switch { IsEnabled: not true, IsForced: not true }]) when draft.Schema.Table(name)?.RowSecurity is null:
                 break;

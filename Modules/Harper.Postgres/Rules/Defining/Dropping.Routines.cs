@@ -32,6 +32,7 @@ internal sealed partial class Dropping
 
     private void CallsOfTable(string dropped, string name, string id)
     {
+        Triggers(dropped, name, draft.Table(name).AllTriggers.Where(trigger => trigger.RequiredRoutines.Contains(id)));
         foreach (var column in draft.Table(name).Columns.Where(column => Calls(column.Generated?.Text ?? column.Default)))
         {
             Needed(dropped, $"{(column.Generated is null ? "default value for " : "")}column {column.Name} of table {name}");

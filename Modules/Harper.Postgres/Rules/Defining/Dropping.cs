@@ -117,9 +117,19 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
             Column(table, computed.Name);
         }
 
+        Triggers(dropped, table, TriggerEdits.Naming(draft.Table(table), column));
         Views(dropped, ViewEdits.Readers(Schema, table, column));
         Defaults(dropped, Schema.SequencesOwnedBy(table).Where(sequence => sequence.Owner!.Column == column), (user, own) => (user, own) == (table, column));
         draft.Schema = Schema.DropColumn(table, column);
+    }
+
+    private void Triggers(string dropped, string table, IEnumerable<TriggerDeclaration> dependents)
+    {
+        foreach (var trigger in dependents)
+        {
+            Needed(dropped, $"trigger {trigger.Name} on table {table}");
+            new TriggerEdits(draft, table).Replace(trigger.Name, null);
+        }
     }
 
     private void Index(string table, string name, bool isConstraint)

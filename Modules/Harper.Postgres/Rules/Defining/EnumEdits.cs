@@ -119,6 +119,7 @@ internal sealed class EnumEdits(SchemaDraft draft)
                     Default = column.Default is null ? null : respell(column.Default),
                     Generated = Respelled(column.Generated),
                 })],
+                Triggers = TriggerEdits.Respelled(table, respell),
                 Checks = [.. table.Checks.Select(check => check with { Condition = Respelled(check.Condition)! })],
                 Indexes = [.. table.Indexes.Select(index => index with { Where = Respelled(index.Where), Parts = [.. index.Parts.Select(Part)] })],
             });

@@ -154,6 +154,7 @@ internal sealed class RowConsequences
         Comment = null,
         IsExported = false,
         ReadLeases = null,
+        Triggers = null,
         Columns = [.. table.Columns.Select(column => column with { Comment = null })],
         Indexes = table.Indexes.RemoveAll(index => !index.IsUnique),
     }).ToText();

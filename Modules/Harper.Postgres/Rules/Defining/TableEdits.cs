@@ -118,6 +118,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
             case ValidateConstraint validate: _constraints.Validate(validate.Name); break;
             case PolicyStep policy: new PolicyEdits(draft, name).Apply(policy); break;
             case SetDeferral deferral: _constraints.Defer(deferral); break;
+            case SetTriggerMode mode: new TriggerEdits(draft, name).Apply(mode); break;
             case SetOptions set: draft.Put(TableOptions.Applied(Table, set.Options, isNew: false)); break;
             case Ignored { Column: { } column }: SchemaDraft.Column(Table, column); break;
             case Rename rename: Move(draft.Renamed(name, rename), rename.IsOfSchema); break;

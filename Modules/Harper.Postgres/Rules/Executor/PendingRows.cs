@@ -117,6 +117,14 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
         if (First?.Table is { } first && first.Allows(TableFeature.MixedTransaction)) throw BesideDefinition(first.Name.Value);
     }
 
+    /// <summary>Earlier writes have fired the triggers of their time, so the leader must not take them for writes that missed one.</summary>
+    public PendingRows UnderTriggersOf(TableDeclaration before, TableDeclaration after)
+    {
+        var (former, form) = (before.FormWithDefaults(), after.FormWithDefaults());
+        var writes = Writes.Select(one => one.Write.Table.Value == before.Name && one.Write.Form == former ? (one.Write with { Form = form }, one.Sent) : one);
+        return this with { Writes = ImmutableStack.CreateRange(writes.Reverse()) };
+    }
+
     /// <summary>The same under another schema.</summary>
     /// <param name="folded">The tables that are dropped, emptied, or rewritten with their pending rows.</param>
     public PendingRows Under(DatabaseName database, PendingSchema changes, HashSet<TableName> folded)

@@ -14,7 +14,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         "constraint", "text", "search", "access", "large", "trusted", "procedural",
     ];
 
-    private static readonly string[] Absent = ["trigger", "extension"];
+    private static readonly string[] Absent = ["extension"];
 
     private readonly PgTableParser _tables = new(tokens, queries.Terms);
     private readonly PgSequenceParser _sequences = new(tokens);
@@ -26,7 +26,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     public static bool IsAt(PgTokens tokens) =>
         tokens.IsAny("create", "alter", "drop", "truncate", "comment", "vacuum", "analyze", "analyse", "reindex", "checkpoint", "refresh");
 
-    public PgDefinition Parse() => PgExtensionParser.Parse(tokens) ?? PolicyParser.Parse(tokens, queries.Terms) ?? tokens.Take().Value switch
+    public PgDefinition Parse() => ParseElsewhere() ?? tokens.Take().Value switch
     {
         "create" => Creation(),
         "alter" => Alteration(),
@@ -39,6 +39,9 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         "checkpoint" => new Maintain("CHECKPOINT", []),
         _ => Maintenance("ANALYZE"),
     };
+
+    private PgDefinition? ParseElsewhere() =>
+        PgExtensionParser.Parse(tokens) ?? PolicyParser.Parse(tokens, queries.Terms) ?? new TriggerParser(tokens, queries.Terms).Parse();
 
     /// <summary>Names the statement up to its kind of object, such as CREATE OR REPLACE FUNCTION.</summary>
     private OperationError Refused()

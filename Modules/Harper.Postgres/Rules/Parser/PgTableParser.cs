@@ -10,10 +10,9 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     private static readonly string[] Copied =
         ["comments", "compression", "constraints", "defaults", "generated", "identity", "indexes", "statistics", "storage"];
 
-    /// <summary>No table has triggers or a log to choose, so these steps ask for what holds already.</summary>
+    /// <summary>No table has a log to choose, so these steps ask for what holds already.</summary>
     private static readonly string[][] Needless =
     [
-        ["enable", "trigger", "all"], ["enable", "trigger", "user"], ["disable", "trigger", "user"],
         ["set", "logged"], ["set", "unlogged"], ["set", "without", "oids"], ["set", "without", "cluster"],
         ["replica", "identity", "default"], ["replica", "identity", "full"], ["replica", "identity", "nothing"],
     ];
@@ -51,6 +50,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     public PgAlteration Step()
     {
         if (StepOfAny() is { } common) return common;
+        if (TriggerParser.Step(tokens) is { } mode) return mode;
         if (Array.Exists(Needless, words => tokens.Take(words))) return new Ignored();
         if (PolicyParser.Switch(tokens) is { } security) return security;
         if (tokens.Take("rename", "constraint")) return new RenameConstraint(tokens.Before("to", tokens.Name()), tokens.Name().Value);
@@ -107,7 +107,6 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
 
     private void RefuseOtherSteps()
     {
-        tokens.Refuse("disable trigger", "to turn foreign keys off, run SET session_replication_role = replica as a super_user");
         if (tokens.IsAny("enable", "disable", "attach", "detach", "inherit", "no", "of", "not", "set"))
             throw PgError.NotServed(SqlText.Short($"ALTER TABLE with {tokens.Current.Value} {tokens[1].Value}").ToUpperInvariant(), at: tokens.At);
     }

@@ -55,6 +55,7 @@ internal static class RoutineTables
     private static IEnumerable<string> CalledBy(PgObject one) => one switch
     {
         PgRoutine routine => routine.Declared.RequiredRoutines,
+        PgTrigger trigger => trigger.Declared.RequiredRoutines,
         PgView view => view.Declared.RequiredRoutines,
         PgDefault value => RoutineReferences.IdsIn(value.Column.Generated?.Text ?? value.Column.Default),
         PgIndex index => (index.Declared.Routines ?? []).Select(routine => routine.Id),

@@ -22,7 +22,7 @@ internal static class TriggerReach
             [.. assignments.SelectMany(one => one.Column.Among(table.Columns, column => column.Name)).Select(column => column.Name)];
     }
 
-    private static bool Has(TableDeclaration table, TriggerEvents kind) =>
+    public static bool Has(TableDeclaration table, TriggerEvents kind) =>
         table.AllTriggers.Any(trigger => trigger.Mode != TriggerMode.Disabled && trigger.Events.HasFlag(kind));
 
     private sealed class Search(DatabaseSchema schema)

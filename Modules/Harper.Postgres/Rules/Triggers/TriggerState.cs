@@ -10,6 +10,9 @@ internal sealed record TriggerState(int Depth, TransitionTable[] Tables)
 {
     public static readonly TriggerState None = new(0, []);
 
+    /// <summary>Such a statement is bound for each execution.</summary>
+    public bool IsNamedBy(PgStatement statement) => Tables is not [] && statement.Tables.Exists(path => Find(path) is not null);
+
     public TransitionTable? Find(PgName[] path)
     {
         foreach (var table in Tables)
@@ -23,7 +26,6 @@ internal sealed record TransitionTable(string Name, WriteTarget Target, IEnumera
 {
     public Joined Lower(PgFrom.Table written, PgLowering statement)
     {
-        statement.Placeholders?.IsReusable = false;
         var alias = statement.NewName();
         var columns = Target.Columns.Select((column, place) =>
             new ScopeColumn(column.Name, at => new Typed(new Column(at, [alias], Lowered.NameOf(place)), column.Type)));

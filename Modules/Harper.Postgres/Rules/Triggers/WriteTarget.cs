@@ -9,6 +9,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>A table as its triggers see it: with all columns, whatever the caller may read. It outlives the catalog of its statement.</summary>
 internal sealed class WriteTarget(PgTable table, DatabaseSchema schema)
 {
+    private readonly bool _hidesColumns = table.Columns.Count < table.Definition.Declaration!.Columns.Length;
+
     public DatabaseName Database { get; } = table.Database;
 
     public TableDefinition Definition { get; } = table.Definition;
@@ -23,7 +25,9 @@ internal sealed class WriteTarget(PgTable table, DatabaseSchema schema)
 
     public required long Oid { get; init; }
 
-    public PgType RowType => field ??= PgColumnTypes.DeclaredTypeOf(schema.FindType(Declaration.Name)!.AsType(), Database.Value);
+    /// <summary>The table's own type lacks the columns that are hidden from the caller, so the whole row is then an anonymous record.</summary>
+    public PgType RowType => field ??= _hidesColumns ? PgType.RecordOf([.. Columns.Select(column => (column.Name, column.Type))])
+        : PgColumnTypes.DeclaredTypeOf(schema.FindType(Declaration.Name)!.AsType(), Database.Value);
 
     public PgColumn[] Columns => field ??=
     [

@@ -88,6 +88,7 @@ internal sealed partial class Dropping
             Column(name, column.Name);
         }
 
+        Triggers(dropped, name, draft.Table(name).AllTriggers.Where(trigger => casts(trigger.Condition)));
         var table = draft.Table(name);
         if (!UserTypes.TextsOf(table).Any(casts)) return;
         Needed(dropped, $"an expression of table {name}");

@@ -1,6 +1,7 @@
 using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
 
 namespace Harper.Actors.Postgres;
 
@@ -75,6 +76,10 @@ internal sealed class LargeCascade(LargeScope scope, IntentWriter writer)
                 var sought = reference.InChild.Taking(reference.InParent, latest.Judge.LeftBy(cause, reference)!)!;
                 if (reference.InChild.IdentityOf(child, latest.Judge.Rows.Expressions) != reference.InChild.IdentityOf(sought)) continue;
                 changes.Add(actions.Apply(ActionOf(reference, cause), reference, new KeyedRow(cause.Key, child), cause.After).Change);
+
+                // The trigger was created after the statement had begun.
+                if (TriggerReach.Has(table.Declaration!, changes[^1].After is null ? TriggerEvents.Delete : TriggerEvents.Update))
+                    throw PgTransaction.Overtaken();
                 bytes += WriteIntents.SizeOf(changes[^1].After ?? child);
             }
 

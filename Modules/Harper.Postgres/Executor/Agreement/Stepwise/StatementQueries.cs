@@ -11,6 +11,8 @@ namespace Harper.Actors.Postgres;
 /// <param name="drawn">The calls of sequences in each query so far. After a restart, a query gets the same values again.</param>
 internal sealed class StatementQueries(StepScope scope, PgLowering lowering, List<SequenceCalls> drawn)
 {
+    private const int MaxRememberedQueries = 1000;
+
     private readonly PgSession _session = scope.Session;
     private readonly SqlHost _host = (SqlHost)lowering.Context.Host;
     private readonly ShapeCache _shapes = new();
@@ -91,8 +93,8 @@ internal sealed class StatementQueries(StepScope scope, PgLowering lowering, Lis
     private async Task<RowList> ReadAsync(
         SelectStatement query, WriteLowering? plan, Func<object?[], RowVersions> convert, Func<RowList, Task>? write = null)
     {
-        if (_queries == drawn.Count) drawn.Add(new SequenceCalls(_session, mayWrite: true));
-        var sequences = drawn[_queries++];
+        var sequences = drawn.ElementAtOrDefault(_queries) ?? new SequenceCalls(_session, mayWrite: true);
+        if (_queries++ == drawn.Count && drawn.Count < MaxRememberedQueries) drawn.Add(sequences);
         Attempt<RowList> attempt;
         while ((attempt = await sequences.RunOnceAsync(ReadOnceAsync, locks: null, scope.Cancellation).ConfigureAwait(false)).Restart is not null)
         {

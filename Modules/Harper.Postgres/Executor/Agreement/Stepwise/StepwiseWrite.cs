@@ -19,6 +19,9 @@ internal sealed class StepwiseWrite(PgSession session, PgPrepared prepared, obje
     private readonly List<SequenceCalls> _sequences = [];
     private PendingRows _start = PendingRows.None;
 
+    /// <summary>The transaction after the BEFORE STATEMENT triggers, which a restart does not repeat.</summary>
+    private (PendingRows Rows, PendingNotifications Notifications)? _begun;
+
     /// <summary>The data of COPY FROM.</summary>
     public IEnumerable<CopyPiece> Copied { get; init; } = [];
 
@@ -58,6 +61,12 @@ internal sealed class StepwiseWrite(PgSession session, PgPrepared prepared, obje
     /// <summary>A single write restarts only before its first row. With several, or with functions that run statements, a restart undoes rows.</summary>
     private async Task<PgWritten> WriteOnceAsync(SqlHost host, PgStatementLocks locks)
     {
+        if (_begun is { } begun)
+        {
+            if (!ReferenceEquals(begun.Rows, _transaction.Pending)) throw PgTransaction.Overtaken();
+            _transaction.PendingNotifications = begun.Notifications;
+        }
+
         Events.Clear();
         _scope.ForgetWritten();
         host.Session.PendingSchema = _start.Schema;
@@ -71,7 +80,8 @@ internal sealed class StepwiseWrite(PgSession session, PgPrepared prepared, obje
         foreach (var writer in parts.Prepend(primary).SelectMany(part => writers.GetValueOrDefault(part, [])))
             await Events.BeginAsync(writer.Operation).ConfigureAwait(false);
 
-        if (parts.Count > 1 || bound.Lowering.NestsStatements) locks.Outer.BeginAttempt();
+        _begun = (_transaction.Pending, _transaction.PendingNotifications);
+        if (parts.Count > 1 || prepared.Statement.LocksRows || bound.Lowering.NestsStatements) locks.Outer.BeginAttempt();
         foreach (var part in parts)
             part.Rows = await (part.Write is { } plan ? WriteAsync(plan, writers[part], queries) : queries.RowsOfAsync(part.Output!)).ConfigureAwait(false);
 

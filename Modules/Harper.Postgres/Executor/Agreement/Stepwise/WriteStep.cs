@@ -22,6 +22,10 @@ internal sealed class WriteStep : IDisposable
     {
         (_session, _target, _declared, Host) = (scope.Session, target, target.Declaration, host);
         _table = scope.DefinitionOf(target.Database, target.Definition.Name, host);
+
+        // A table that this node did not know when the statement began has not been locked against DDL.
+        if (!ReferenceEquals(_table.Declaration, _declared) && _table.Declaration!.FormWithDefaults() != _declared.FormWithDefaults())
+            throw PgTransaction.Overtaken();
         Context = _session.Transaction.ContextOf(host);
         Context.Sequences = sequences;
         Dependencies = _table.IsAgreed ? new WriteDependencies(target.Database, Context, isDeclared: true) : null;
@@ -65,7 +69,7 @@ internal sealed class WriteStep : IDisposable
         Policies?.Check(Table, null, change.After!.Value, isRead);
         var isRandom = _table.PrimaryKey == TableDeclaration.HiddenKey;
         if (!isRandom && Rows.Read(_table, change.Key) is not null) throw Constraints.KeyTaken(_table, change.Key);
-        if (!isRandom) Judge.Locks?.AddRow(_table, change.Key, LockMode.ForUpdate, LockPurpose.Insert);
+        Judge.Locks?.AddWrite(_table, new LocalWrite(_table.Name, change.Key, WriteMode.Insert, completed) { HasRandomKey = isRandom });
         Write(change, completed, WriteSource.Complete);
         return new RowVersions(null, change.After, []);
     }

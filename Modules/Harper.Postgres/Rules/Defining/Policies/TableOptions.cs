@@ -48,6 +48,7 @@ internal static class TableOptions
         if (table.ForeignKeys.FirstOrDefault(key => !schema.Table(key.Table)!.Placement.IsByCluster) is { } toOrdinary)
             throw Refused("a foreign key to", toOrdinary.Table);
         if (table.Placement.IsByCluster) return;
+        if (table.Triggers is not null) throw Refused("a trigger on", table.Name);
         if (table.ReadLeases == true) throw Refused("read leases for", table.Name);
         if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table.Name);
         if (table.Columns.Any(column => column.MayDraw))
