@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Architecture;
 
 /// <summary>Keeps the decisions about a write with its typed result (ADR 19). The compiler says what is a text, whatever it is called.</summary>
+[Slow]
 public sealed partial class WriteShapeSpecs
 {
     private static readonly string[] Searches = ["Contains", "StartsWith", "EndsWith", "IndexOf", "LastIndexOf", "IsMatch", "Match", "Matches"];
@@ -21,7 +22,7 @@ public sealed partial class WriteShapeSpecs
             .Select(file => MetadataReference.CreateFromFile(file)),
     ];
 
-    [Fact, Slow]
+    [Fact]
     public void Of_the_code_that_knows_the_cases_of_a_write_only_one_class_should_read_words() => Assert.Equal(
         ["EarlierAnswers.cs"],
         from file in Repository.ServerSources()

@@ -28,6 +28,7 @@ namespace Harper.Tests.Routing;
 
 /// <summary>Holders give a routed table in blocks, and a search of its records takes over where they cannot.</summary>
 [Collection(typeof(Alone))]
+[Slow]
 public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTrial, IDisposable
 {
     private const string All = "SELECT id, name, age, tags FROM data.TABLE WHERE weight > 2";

@@ -18,6 +18,7 @@ using static Harper.Tests.Support.TestDatabase;
 namespace Harper.Tests.Snapshots;
 
 /// <summary>What a snapshot contains, and what its receiver keeps (ADR 51).</summary>
+[Slow]
 public sealed class SnapshotSpecs : IDisposable
 {
     private static readonly TableName Other = new("other");
@@ -85,7 +86,7 @@ public sealed class SnapshotSpecs : IDisposable
         Assert.Single(Receiver.Log());
     }
 
-    [Theory, Slow]
+    [Theory]
     [InlineData("unreplicated", false)]
     [InlineData("filtered", true)]
     [InlineData("dropped", false)]

@@ -6,6 +6,7 @@ using static Harper.Tests.Postgres.ConstraintSpecs;
 namespace Harper.Tests.Postgres;
 
 /// <summary>The rows of a table's former lives leave the disk, also on a node that is not written to afterwards.</summary>
+[Slow]
 public sealed class FreedRowSpecs
 {
     private const long TableBytes = 2_000_000;
