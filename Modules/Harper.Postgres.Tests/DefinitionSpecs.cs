@@ -20,7 +20,7 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("COMMENT ON EXTENSION hstore IS 'x'", "COMMENT ON EXTENSION is")]
     [InlineData("CREATE TABLE t (id int) PARTITION BY RANGE (id)", "PARTITION BY")]
     [InlineData("CREATE TABLE t (id int, EXCLUDE USING gist (id WITH =))", "EXCLUDE")]
-    [InlineData("CREATE TYPE t AS (id int)", "CREATE TYPE other than")]
+    [InlineData("CREATE TYPE t (INPUT = t_in, OUTPUT = t_out)", "CREATE TYPE of")]
     [InlineData("DO LANGUAGE plperl $$ $$", "the language plperl")]
     [InlineData("ALTER TABLE dog ADD size int", "a schema file or an operation")]
     [InlineData("DROP TABLE dog", "a schema file or an operation")]

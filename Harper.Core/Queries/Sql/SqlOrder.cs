@@ -8,7 +8,8 @@ internal sealed class SqlOrder : IEqualityComparer<object?>
     public static readonly SqlOrder Equality = new();
 
     /// <summary>Null: the values are of different kinds or null, so that neither is less than the other.</summary>
-    public static int? Between(object? left, object? right) => left is not null && Rank(left) == Rank(right) ? Compare(left, right) : null;
+    public static int? Between(object? left, object? right) =>
+        left is not null && (Rank(left) == Rank(right) || (right is not null && (HasOwnRank(left) || HasOwnRank(right)))) ? Compare(left, right) : null;
 
     public static int Compare(object? left, object? right) => (left, right) switch
     {
@@ -39,6 +40,9 @@ internal sealed class SqlOrder : IEqualityComparer<object?>
         else foreach (var item in list) hash.Add(GetHashCode(item));
         return hash.ToHashCode();
     }
+
+    /// <summary>It is comparable with the other values of its SQL type, and follows them.</summary>
+    private static bool HasOwnRank(object value) => value is Postgres.PgNonFinite or Postgres.PgMatrix;
 
     private static int Rank(object? value) => value switch
     {

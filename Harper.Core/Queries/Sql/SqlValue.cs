@@ -75,6 +75,7 @@ internal static class SqlValue
         var size = value switch { SqlOpaque opaque => 56L + opaque.Encoded.Length, SqlObject => 160, _ => 32 };
         if (value is object?[] list)
             foreach (var item in list) size += Size(item, depth + 1);
+        if (value is Postgres.PgMatrix) size += Size(Postgres.PgMatrix.ElementsOf(value), depth);
         if (value is SqlObject members)
             foreach (var (name, member) in members) size += 24 + Size(name) + Size(member, depth + 1);
         return size;

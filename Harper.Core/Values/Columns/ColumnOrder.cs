@@ -19,7 +19,8 @@ internal static class ColumnOrder
         if (reader.Kind == ValueKind.Array) writer.BeginArray(count = reader.ReadArray());
         for (; count > 0; count--)
         {
-            if (type.RankOf(ColumnValues.TextOf(reader.ReadRaw())) is { } rank) writer.Text(rank);
+            if (reader.Kind == ValueKind.Array && type.IsArray) writer.Raw(type.Ranked(reader.ReadRaw()));
+            else if (type.RankOf(ColumnValues.TextOf(reader.ReadRaw())) is { } rank) writer.Text(rank);
             else writer.Null();
         }
 

@@ -12,6 +12,7 @@ public sealed partial class UserTypeSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
     [Theory]
     [InlineData("composites", @"\d rich")]
+    [InlineData("values", @"\d clock")]
     [InlineData("domains", @"\dD code")]
     public async Task A_script_and_its_dump_should_give_the_same_as_in_PostgreSQL(string name, string describe)
     {
@@ -50,6 +51,12 @@ public sealed partial class UserTypeSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal([new("Elm", 1), new(null, 2)], await EchoAsync([new("Elm", 1), new(null, 2)]));
         Assert.Equal("23514", (await Assert.ThrowsAsync<PostgresException>(() => EchoAsync([new("Elm", 0)]))).SqlState);
 
+        await using var echo = source.CreateCommand("SELECT concat_ws(' ', $1, $2, $3)");
+        object[] values = [new[,] { { 1, 2 }, { 3, 4 } }, double.NaN];
+        foreach (var value in values) echo.Parameters.Add(new NpgsqlParameter { Value = value });
+        echo.Parameters.Add(new NpgsqlParameter { Value = DateTimeOffset.UnixEpoch.ToOffset(TimeSpan.FromHours(2)), DataTypeName = "timetz" });
+        Assert.Equal("{{1,2},{3,4}} NaN 02:00:00+02", await echo.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+
         async Task<Address[]> EchoAsync(Address[] addresses)
         {
             await using var command = source.CreateCommand("SELECT array_agg(a ORDER BY zip) FROM unnest($1) a");
@@ -83,6 +90,24 @@ public sealed partial class UserTypeSpecs(Kennel kennel) : IClassFixture<Kennel>
             (await kennel.Node.RunAsync($$"""{"operation": "{{operation}}", "table": "{{name}}", "records": [{"id": 1, {{values}} }]}""")).Status;
     }
 
+    [Fact]
+    public async Task A_row_type_should_show_a_role_only_the_tables_and_columns_that_it_may_know()
+    {
+        using var admin = await PgProbe.LogInAsync(kennel.Node.Address);
+        await admin.AskAsync("CREATE TABLE staff (id int PRIMARY KEY, name text, salary int); CREATE TABLE hidden (id int)");
+        await kennel.Node.CallAsync("""
+            {"operation": "add_role", "role": "clerk", "permission": {"data": {"tables": {"staff": {"read": true, "insert": false, "update": false,
+            "delete": false, "attribute_permissions": [{"attribute_name": "name", "read": true, "insert": false, "update": false}]}}}}}
+            """);
+        await kennel.Node.CallAsync(new { operation = "add_user", role = "clerk", username = "sue", password = SecuredNode.Password, active = true });
+        using var clerk = await PgProbe.LogInAsync(kennel.Node.Address, "sue");
+        Assert.StartsWith("id:23,name:25;", await clerk.AskAsync("SELECT (NULL::staff).*"));
+        Assert.Equal("staff", await clerk.RowsAsync("SELECT typname FROM pg_type WHERE typname IN ('staff', 'hidden')"));
+        Assert.Equal("error 42704; ready I", await clerk.AskAsync("SELECT NULL::hidden"));
+        Assert.Equal("error 42501; ready I", await clerk.AskAsync("CREATE TEMP TABLE own (s staff)"));
+        Assert.Equal("error 42501; ready I", await clerk.AskAsync("CREATE DOMAIN own AS int"));
+    }
+
     private static async Task<string> AskAsync(PgProbe probe, string sql)
     {
         var answer = await probe.AskAsync(sql);
@@ -98,10 +123,10 @@ public sealed partial class UserTypeSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.False(output.Contains("ERROR", StringComparison.Ordinal), output);
     }
 
-    /// <summary>The lines are sorted, since rows have no order. Commands of psql are left out, since one has a random key.</summary>
+    /// <summary>The lines are sorted, since rows have no order. Comments and the random key of the dump are left out.</summary>
     private static async Task<string> DumpAsync(DatabasePair pair) => string.Join(
         '\n', (await pair.RunAsync(pair.Real, "pg_dump", "--no-owner")).Split('\n')
-            .Where(line => line is not ['\\', 'r' or 'u', ..]).Order(StringComparer.Ordinal));
+            .Where(line => line is not ("" or ['-', '-', ..] or ['\\', 'r' or 'u', ..])).Order(StringComparer.Ordinal));
 
     [GeneratedRegex(@":\d{5,}(?=[,;])")]
     private static partial Regex UserOid();

@@ -74,3 +74,6 @@ SELECT attribute_name, data_type, attribute_udt_name FROM information_schema.att
 SELECT column_name, data_type, udt_schema, udt_name FROM information_schema.columns WHERE table_name = 'thing' ORDER BY 1
 !CREATE TYPE span AS RANGE (subtype = int4)
 !CREATE TYPE sorted AS (a text COLLATE "C")
+CREATE FUNCTION same(history) RETURNS SETOF history LANGUAGE sql AS 'SELECT ($1).*'
+SELECT (same(h)).id FROM history h ORDER BY 1
+DROP TABLE history

@@ -66,3 +66,25 @@ SELECT column_name, data_type, domain_name, udt_name, is_nullable, column_defaul
 SELECT domain_name, data_type, character_maximum_length, domain_default, udt_name FROM information_schema.domains WHERE domain_schema = 'public' ORDER BY 1
 CREATE SEQUENCE counter
 !CREATE DOMAIN counted AS int DEFAULT nextval('counter')
+CREATE FUNCTION is_even(int) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT $1 % 2 = 0'; CREATE DOMAIN even AS int CHECK (is_even(VALUE))
+CREATE FUNCTION half(even) RETURNS even LANGUAGE sql AS 'SELECT $1 / 2'; CREATE TABLE evens (n even, ns even[]); INSERT INTO evens VALUES (half(4), '{2}')
+SELECT half(5)
+SELECT half(6)
+INSERT INTO evens VALUES (1)
+INSERT INTO evens VALUES (2, '{{2},{1}}')
+ALTER DOMAIN even RENAME TO paired; SELECT half(8)
+DROP FUNCTION is_even
+BEGIN; DROP FUNCTION is_even CASCADE; INSERT INTO evens VALUES (1); ROLLBACK
+BEGIN; DROP DOMAIN paired CASCADE; SELECT count(*) FROM pg_proc WHERE proname = 'half'; ROLLBACK
+DO 'DECLARE n digit := 9; BEGIN n := n + 1; END'
+DO 'DECLARE h holder := (1, ''a''); BEGIN h.n := 0; END'
+DO 'DECLARE c code; BEGIN END'
+CREATE TEMP TABLE scratch (n digit, h holder); INSERT INTO scratch (h) VALUES ((1, 'a')) RETURNING *
+INSERT INTO scratch VALUES (10)
+SELECT s, pg_typeof(n) FROM scratch s
+DROP TABLE scratch
+CREATE TABLE many (id int PRIMARY KEY, n positive); INSERT INTO many SELECT g, g FROM generate_series(1, 1100) g
+ALTER TABLE many ADD COLUMN c code
+ALTER TABLE many ADD COLUMN d digit; SELECT sum(d) FROM many
+INSERT INTO many SELECT g, 9000 - g FROM generate_series(2000, 9000) g
+DROP TABLE many

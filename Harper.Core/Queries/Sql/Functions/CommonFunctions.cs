@@ -32,7 +32,9 @@ internal static partial class CommonFunctions
             ? string.Join(Text(values[1]), count < 0 ? Split(values, run).TakeLast((int)-count) : Split(values, run).Take((int)count)) : null),
         new("JSON_EXTRACT", 2, 2, (values, _) => Extract(values[0], Text(values[1])!)),
         new("CARDINALITY JSON_ARRAY_LENGTH JSONB_ARRAY_LENGTH", 1, 1, (values, _) => SqlCodec.Parsed(values[0]) is object?[] list ? (double)list.Length : null),
-        new("(any)", 3, 3, (values, _) => values[1] is object?[] list && Operators.Comparison((string)values[2]!) is var compare
+        new("(any)", 3, 3, (values, _) =>
+            (values[1] is Postgres.PgMatrix matrix ? Postgres.PgMatrix.ElementsOf(matrix) : values[1]) is object?[] list
+            && Operators.Comparison((string)values[2]!) is var compare
             ? Of(list.Aggregate((bool?)false, (any, item) => any | compare(values[0], item))) : null, TakesNull: true),
     ];
 

@@ -34,7 +34,7 @@ internal static class IndexKeyCodec
             case string text:
                 return TryWrite(Tag.Text, text, key);
             case PgNumeric number:
-                return TryWrite(Tag.Numeric, new DecimalText(number.Digits, number.Scale).Rank, key);
+                return TryWrite(Tag.Numeric, number.Rank, key);
             case PgInterval interval:
                 return TryWrite(Tag.Interval, new DecimalText(interval.Length, 0).Rank, key);
             case PgRankedText ranked:

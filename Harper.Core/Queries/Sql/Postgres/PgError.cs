@@ -73,5 +73,5 @@ internal static class PgError
         if (text.AsSpan().Trim().Length < 12 && text.Trim().TrimStart('+', '-').ToLowerInvariant() is "nan" or "inf" or "infinity") throw Endless();
     }
 
-    public static OperationError Endless() => PgError.NotServed("NaN or Infinity", "use NULL");
+    public static OperationError Endless() => PgError.NotServed("NaN or Infinity in this place", "use NULL");
 }

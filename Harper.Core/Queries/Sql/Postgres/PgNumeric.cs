@@ -20,7 +20,7 @@ internal sealed partial class PgNumeric : PgValue
 
     private readonly long _small;
 
-    /// <summary>The boxed digits, unless the value is small.</summary>
+    /// <summary>The boxed digits, unless the value is small. For NaN and the infinities it is a double.</summary>
     private readonly object? _large;
 
     public PgNumeric(SmallDecimal number) => (_small, Scale) = number;
@@ -34,7 +34,14 @@ internal sealed partial class PgNumeric : PgValue
         else _large = places <= MaxDigits && digits.GetBitLength() <= 7 * MaxDigits ? digits : throw TooLong();
     }
 
-    public BigInteger Digits => _large is null ? _small : (BigInteger)_large;
+    private PgNumeric(double nonFinite) => _large = nonFinite;
+
+    public BigInteger Digits => _large is null ? _small : _large as BigInteger? ?? throw PgError.Endless();
+
+    public double? NonFinite => _large as double?;
+
+    /// <inheritdoc cref="DecimalText.Rank"/>
+    public string Rank => NonFinite is null ? Exact.Rank : DecimalText.RankOfNonFinite(ToString())!;
 
     public int Scale { get; }
 
@@ -42,14 +49,16 @@ internal sealed partial class PgNumeric : PgValue
 
     public DecimalText Exact => new(Digits, Scale);
 
-    protected override object?[] Parts => [Digits, (double)Scale];
+    protected override object?[] Parts => NonFinite is null ? [Digits, (double)Scale] : [ToString()];
+
+    public static PgNumeric OfNonFinite(double number) => new(number);
 
     public static PgNumeric Of(BigInteger whole) => new(whole, 0);
 
     public static PgNumeric Parse(string text)
     {
         if (DecimalText.Parse(text.AsSpan().Trim(), 2 * MaxDigits) is { } number) return new(number);
-        PgError.RefuseEndless(text);
+        if (PgNonFinite.Parse(text) is { } nonFinite) return new(nonFinite);
         throw Spelling().IsMatch(text) ? TooLong() : PgError.BadText(PgType.Numeric, text);
     }
 
@@ -61,6 +70,7 @@ internal sealed partial class PgNumeric : PgValue
     public PgNumeric Plus(PgNumeric other)
     {
         if (other.Small is { } small && Small?.Plus(small) is { } sum) return new(sum);
+        if ((NonFinite ?? other.NonFinite) is not null) return new((NonFinite ?? 0) + (other.NonFinite ?? 0));
         var common = Math.Max(Scale, other.Scale);
         return new(At(common) + other.At(common), common);
     }
@@ -84,7 +94,7 @@ internal sealed partial class PgNumeric : PgValue
     public PgNumeric Remainder(PgNumeric other) => Plus(Over(other, 0, MidpointRounding.ToZero).Times(other).Negated());
 
     public PgNumeric Rounded(long places, MidpointRounding way = MidpointRounding.AwayFromZero) =>
-        Math.Abs(places) > MaxDigits ? throw TooLong() : places == Scale ? this : new(Exact.Rounded((int)places, way));
+        Math.Abs(places) > MaxDigits ? throw TooLong() : places == Scale || NonFinite is not null ? this : new(Exact.Rounded((int)places, way));
 
     public PgNumeric Power(PgNumeric exponent)
     {
@@ -124,6 +134,7 @@ internal sealed partial class PgNumeric : PgValue
     {
         if (other is not PgNumeric its) return -1;
         if (Small is { } left && its.Small is { } right) return left.CompareTo(right);
+        if ((NonFinite ?? its.NonFinite) is not null) return string.CompareOrdinal(Rank, its.Rank);
         var common = Math.Max(Scale, its.Scale);
         return At(common).CompareTo(its.At(common));
     }
@@ -132,11 +143,12 @@ internal sealed partial class PgNumeric : PgValue
 
     public override int GetHashCode()
     {
+        if (NonFinite is { } number) return number.GetHashCode();
         var shortest = _large is null ? this : Trimmed();
         return shortest.Small?.ValueHash() ?? shortest.Digits.GetHashCode();
     }
 
-    public override string ToString() => Exact.ToString();
+    public override string ToString() => NonFinite?.ToString(CultureInfo.InvariantCulture) ?? Exact.ToString();
 
     [GeneratedRegex(@"\A\s*(?=[-+]?\.?[0-9])([-+]?[0-9]*)(?:\.([0-9]*))?(?:[eE]([-+]?[0-9]{1,8}))?\s*\z")]
     private static partial Regex Spelling();

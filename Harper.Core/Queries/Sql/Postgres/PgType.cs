@@ -35,9 +35,9 @@ internal sealed class PgType
     public static readonly PgType Timestamp = Add(TypeFamily.Timestamp);
     public static readonly PgType Timestamptz = Add(TypeFamily.TimestampTz);
     public static readonly PgType Interval = Add(TypeFamily.Interval);
-    public static readonly PgType Timetz = Add(1266, 1270, "timetz", "time with time zone", 12, 'D', PgForm.Text);
     public static readonly PgType Bit = Add(1560, 1561, "bit", null, -1, 'V', PgForm.Text);
     public static readonly PgType JsonPath = Add(4072, 4073, "jsonpath", null, -1, 'U', PgForm.Text);
+    public static readonly PgType TimeTz = Add(TypeFamily.TimeTz);
     public static readonly PgType Numeric = Add(TypeFamily.Numeric);
     public static readonly PgType Refcursor = Add(1790, 2201, "refcursor", null, -1, 'U', PgForm.Text);
     public static readonly PgType Regprocedure = Add(2202, 2207, "regprocedure", null, 4, 'N', PgForm.Whole);
@@ -80,7 +80,8 @@ internal sealed class PgType
     public bool IsBuiltIn => Find(Oid) == this;
 
     /// <summary>Its text depends on the session or the catalog.</summary>
-    public bool HasStableText => Form is PgForm.Time or PgForm.Bytes or PgForm.Interval or PgForm.Record || IsOid || Element is { HasStableText: true };
+    public bool HasStableText => this == TimeTz
+        || Form is PgForm.Time or PgForm.Bytes or PgForm.Interval or PgForm.Record || IsOid || Element is { HasStableText: true };
 
     /// <summary><see cref="EqualityKey"/> as a function.</summary>
     public SqlFunction KeyFunction =>
@@ -196,6 +197,7 @@ internal sealed class PgType
         _ when HasDomain => Base.EqualityKey(value),
         string json when this == Jsonb => JsonbEquality.KeyOfText(json),
         string padded when this == Bpchar => padded.TrimEnd(' '),
+        PgMatrix when HasEqualityKey => PgMatrix.Map(value, Element!.EqualityKey),
         object?[] items when HasEqualityKey => items.Select((item, index) => (Element ?? Fields[index].Type).EqualityKey(item)).ToArray(),
         _ => value,
     };

@@ -23,6 +23,9 @@ internal abstract class PgValue
             [double digits, double scale] => new PgNumeric(new BigInteger(digits), (int)scale),
             [double months, double days, (double or BigInteger) and var rest] => new PgInterval((int)months, (int)days, Long(rest)),
             [string text, string rank] => new PgRankedText(text, rank),
+            [object?[] elements, object?[] lengths] => PgMatrix.Of(Array.ConvertAll(lengths, one => (int)Long(one!)), elements) as PgValue,
+            [string word] when PgNonFinite.Parse(word) is { } number => PgNumeric.OfNonFinite(number),
+            [] => PgNonFinite.NaN,
             [BigInteger micros] => new PgFarTime((long)micros),
             _ => null,
         };
@@ -42,8 +45,13 @@ internal abstract class PgValue
         _ => throw Misfit(value, "a whole number"),
     };
 
-    public static double Float(object value) =>
-        value switch { double number => number, BigInteger whole => (double)whole, _ => throw Misfit(value, "a number") };
+    public static double Float(object value) => value switch
+    {
+        double number => number,
+        BigInteger whole => (double)whole,
+        PgNonFinite => throw PgError.Endless(),
+        _ => throw Misfit(value, "a number"),
+    };
 
     public static double Narrowed(double number, PgType type) =>
         (type == PgType.Float4 ? (float)number : number) is var kept && double.IsFinite(kept) && (kept != 0 || number == 0)

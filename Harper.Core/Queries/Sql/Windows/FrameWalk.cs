@@ -44,7 +44,7 @@ internal sealed class FrameWalk(WindowPlan plan, Partition rows)
         if (!_frame.MeasuresValues) return rows.GroupOf(place);
         var (value, direction) = (rows[place][plan.Order], plan.Call.Order[0]);
         if (value is null) return direction.NullsLast ? double.PositiveInfinity : double.NegativeInfinity;
-        return SqlOrder.IsNumber(value) ? SqlValue.Number(value)!.Value * (direction.Descending ? -1 : 1)
+        return SqlOrder.IsNumber(value) ? Math.Clamp(SqlValue.Number(value)!.Value, double.MinValue, double.MaxValue) * (direction.Descending ? -1 : 1)
             : throw rows.Room.Run.Text.Invalid(plan.Call.Function.At, "RANGE with a distance needs numbers or times in ORDER BY: use ROWS or GROUPS");
     }
 }

@@ -9,7 +9,10 @@ internal sealed class SchemaIndex(ImmutableDictionary<SchemaIndex.Term, Immutabl
 
     private static readonly ImmutableSortedSet<string> None = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    public enum By { Parent, PartName, Sequence, NextvalDefault, EnumType, TypeUser, Owner, SequenceId, Kind, OnlineChanges, Extended, RoutineName, RoutineUser }
+    public enum By
+    {
+        Parent, PartName, Sequence, NextvalDefault, EnumType, TypeUser, Owner, SequenceId, Kind, OnlineChanges, Extended, RoutineName, RoutineUser,
+    }
 
     public static string LastPartOf(string name) => name[(name.LastIndexOf('.') + 1)..];
 

@@ -38,7 +38,8 @@ internal static partial class UserTypes
     public const string Feature = "a composite type or domain";
 
     public static string? FeatureOf(ImmutableArray<ColumnDeclaration> columns) =>
-        columns.Any(column => column.Type.IsCompositeOrDomain) ? Feature : null;
+        columns.Any(column => column.Type.IsCompositeOrDomain) ? Feature
+        : columns.Any(column => column.Type.Family == TypeFamily.TimeTz) ? "a column of type time with time zone" : null;
 
     public static DomainDeclaration? Domain(this DatabaseSchema schema, string name) =>
         schema.Declared.GetValueOrDefault($"type/{name}") as DomainDeclaration;

@@ -31,7 +31,11 @@ internal sealed class CompositeDescriptor() : TypeDescriptor(TypeFamily.Composit
         var count = type.IsArray ? reader.ReadArray() : Math.Min(reader.ReadRecord().Count, type.Fields.Length);
         writer.BeginArray(count);
         for (var index = 0; index < count; index++)
-            writer.Raw((type.IsArray ? type.Element : type.Fields[index].Type).KeyOf(reader.ReadRaw()));
+        {
+            var part = !type.IsArray ? type.Fields[index].Type : reader.Kind == ValueKind.Array ? type : type.Element;
+            writer.Raw(part.KeyOf(reader.ReadRaw()));
+        }
+
         return keys.WrittenSpan;
     }
 }

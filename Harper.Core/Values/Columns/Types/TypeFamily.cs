@@ -7,7 +7,7 @@ internal enum TypeFamily : byte
 {
     Boolean, SmallInt, Integer, BigInt, Real, Double, Numeric, Text, Varchar, Char, Uuid,
     Date, Time, Timestamp, TimestampTz, Interval, Json, Jsonb, Bytea, Inet, Enum, Composite,
-    TsVector, TsQuery, Regconfig, Citext,
+    TsVector, TsQuery, Regconfig, Citext, TimeTz,
 }
 
 /// <summary>A type's row of <c>pg_type</c>, and how the engine holds its values.</summary>
@@ -23,7 +23,7 @@ internal static class TypeDescriptors
         new BooleanDescriptor(), .. IntegerDescriptor.All, new RealDescriptor(), new DoubleDescriptor(), new NumericDescriptor(),
         .. TextDescriptor.All, new UuidDescriptor(), .. TimeDescriptor.All, new IntervalDescriptor(), new JsonDescriptor(),
         new JsonbDescriptor(), new ByteaDescriptor(), new InetDescriptor(), new EnumDescriptor(), new CompositeDescriptor(),
-        new TsVectorDescriptor(), new TsQueryDescriptor(), new CitextDescriptor(),
+        new TsVectorDescriptor(), new TsQueryDescriptor(), new CitextDescriptor(), new TimeTzDescriptor(),
     ];
 
     private static readonly TypeDescriptor[] ByFamily = [.. All.OrderBy(descriptor => descriptor.Family)];

@@ -56,7 +56,8 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
     {
         // PostgreSQL finds distinct values by sorting them, and programs count on that order.
         var order = name is not ("ARRAY" or "GROUP_CONCAT") ? [] : _order.Count == 0 && call.IsDistinct
-            ? [new((values[0].Type.IsComposite ? RowValues.SortKey(_statement, values[0]) : values[0]).Value, new Direction(false, true))]
+            ? [new((values[0].Type.IsComposite ? RowValues.SortKey(_statement, values[0]) : new Comparisons(scope).ArraySortKey(values[0])).Value,
+                new Direction(false, true))]
             : _order;
         var clauses = order.Count == 0 && _filter is null && _over is null ? null : new CallClauses(order, IsWithinGroup: false, _filter, _over);
         return new Typed(new Call(_at, name, [.. values.Select(value => _statement.Again(value).Value)], call.IsDistinct) { Detail = clauses }, type)
@@ -83,6 +84,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         ("string_agg", [{ Type.Form: PgForm.Bytes } value, { Type.Form: PgForm.Bytes or PgForm.Text } separator]) => Engine(
             "GROUP_CONCAT", Bytea, value,
             Typed.Of(_at, _statement.Constant(_statement.Convert(separator, Bytea, CastPlace.Explicit), "a separator") ?? "", Bytea)),
+        ("array_agg", [{ Type.Element: { } element } value]) => Collected(value, element.Array, MatrixFunctions.Accumulate),
         ("array_agg", [var value]) => Collected(value, value.Type.Array, items => items),
         ("json_agg" or "jsonb_agg", [var value]) => AsJson(value, (items, context) => JsonArray(items, value.Type, context)),
         ("json_object_agg" or "jsonb_object_agg", [_, _]) =>
@@ -132,6 +134,8 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         object? Total(object?[] parts) => (parts[0], parts[1]) switch
         {
             (_, null) => null,
+            (_, PgNonFinite nan) => nan,
+            (_, double greatest) when double.IsInfinity(greatest) => throw PgError.NotServed("a sum of infinite floats", "cast them to numeric"),
             (_, not (double or BigInteger) and var odd) => throw PgValue.Misfit(odd, "a number"),
             (null, _) => throw PgError.OutOfRange(type),
             (double total, _) when type == Int8 && Math.Abs(total) >= 1L << 53 =>
@@ -185,7 +189,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         if (call.Name == "percentile_disc") return known[Math.Max(0, (int)Math.Ceiling(share * known.Count) - 1)];
         var place = share * (known.Count - 1);
         var (low, high) = (PgValue.Float(known[(int)place]), PgValue.Float(known[(int)Math.Ceiling(place)]));
-        return low + (place % 1 * (high - low));
+        return place % 1 == 0 ? low : PgNonFinite.Box(low + (place % 1 * (high - low)));
     }
 
     private Typed? OfWindow(Typed[] values)

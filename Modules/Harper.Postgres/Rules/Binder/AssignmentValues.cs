@@ -26,8 +26,7 @@ internal sealed class AssignmentValues(PgScope scope)
         if (container.Type != PgType.Jsonb)
         {
             if (container.Type.Element is null) throw PgError.Mismatch($"cannot subscript type {container.Type}", assignment.At);
-            if (subscripts.Count > 1) throw PgError.NotServed("an array of several dimensions", at: assignment.At);
-            subscripts[0] = statement.Convert(subscripts[0], PgType.Int4, CastPlace.Assignment);
+            subscripts = subscripts.ConvertAll(subscript => statement.Convert(subscript, PgType.Int4, CastPlace.Assignment));
         }
 
         var value = statement.Convert(scope.Lower(assignment.Value), container.Type.Element ?? PgType.Jsonb, CastPlace.Assignment);

@@ -27,11 +27,13 @@ internal sealed class Comparisons(PgScope scope)
 
     /// <summary>The engine sorts a null element first, and PostgreSQL last. Any other value than an array is its own key.</summary>
     public Typed ArraySortKey(Typed value) => value.Type.Element is null ? value : _statement.Map(
-        "array sort key", value.EqualityKey(), PgType.Record, items => ((object?[])items).SelectMany(item => new[] { item is null, item }).ToArray());
+        "array sort key", value.EqualityKey(), PgType.Record,
+        array => MatrixFunctions.WithShape([.. PgMatrix.ElementsOf(array).SelectMany(item => new[] { item is null, item })], array));
 
     /// <summary>An argument of min, max, least or greatest, which compare the values themselves instead of their sort keys.</summary>
     public Typed Extremal(Typed value) => Ordered(value).Type.Element is null ? value : _statement.Map("without nulls", value, value.Type, items =>
-        Array.IndexOf((object?[])items, null) < 0 ? items : throw PgError.NotServed("the minimum or maximum of arrays with nulls", "use ORDER BY and LIMIT"));
+        items is object?[] list && Array.IndexOf(list, null) < 0 ? items
+            : throw PgError.NotServed("the minimum or maximum of arrays with nulls or several dimensions", "use ORDER BY and LIMIT"));
 
     public Typed Compare(int at, string sign, Typed left, Typed right)
     {
@@ -78,6 +80,7 @@ internal sealed class Comparisons(PgScope scope)
     {
         _ when side.Type.IsInteger => side,
         Literal { Value: null } => side,
+        Literal { Value: PgNumeric { NonFinite: not null } } => null,
         Literal { Value: PgNumeric { Scale: 0 } whole } when whole.Digits.GetBitLength() < 900 => Of(side.At, SqlValue.Whole(whole.Digits), PgType.Int8),
         Literal { Value: PgNumeric { Scale: < 20 } number } when number.Digits.GetBitLength() < 49 => Of(side.At, number.ToDouble(), PgType.Float8),
         Call { Arguments: [Column column] } when side is { Type.Form: PgForm.Numeric, Origin.Column: { IsComparable: true } stored }

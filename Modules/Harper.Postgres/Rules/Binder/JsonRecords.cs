@@ -79,7 +79,12 @@ internal static class JsonRecords
         if (type.Form == PgForm.Record && value.ValueKind != JsonValueKind.String) return Populated(value, type, defaults, context);
         if (value.ValueKind != JsonValueKind.Array || type.Element is not { } element)
             return PgText.Parse(type.Form == PgForm.Json ? value.GetRawText() : PgJson.TextOf(value)!, type, context);
-        if (value.EnumerateArray().FirstOrDefault().ValueKind == JsonValueKind.Array) throw PgError.NotServed("an array of several dimensions");
+        if (value.EnumerateArray().FirstOrDefault().ValueKind == JsonValueKind.Array)
+        {
+            return PgMatrix.Stack([.. value.EnumerateArray().Select(item => ValueOf(item, type, context))])
+                ?? throw PgError.Of("22P02", "malformed JSON array");
+        }
+
         return value.EnumerateArray().Select(item => ValueOf(item, element, context)).ToArray();
     }
 

@@ -229,7 +229,8 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
             : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}({string.Join<PgType>(", ", given)})", at: at);
     }
 
-    public static OperationError Undefined(int at, string name, params PgType[] given) => Array.Find(given, ExpressionTypeCodec.Has) is { } type
+    public static OperationError Undefined(int at, string name, params PgType[] given) =>
+        Array.Find(given, one => ExpressionTypeCodec.Has(one) || one == PgType.TimeTz) is { } type
         ? PgError.NotServed($"{name} of a {type}", "cast the value to another type", at) : NoOverload(at, name, given);
 
     private static OperationError NoOverload(int at, string name, PgType[] given) => PgError.Of(

@@ -97,9 +97,24 @@ internal sealed class TermLowering(PgScope scope)
 
     private Typed Subscript(PgTerm.Operator subscript)
     {
-        var sides = Array.ConvertAll(subscript.Sides, scope.Lower);
-        if (sides[0].Type != PgType.Jsonb && subscript.Sides[0] is PgTerm.Operator { Sign: "[]" or "[:]", IsParenthesized: false })
-            throw PgError.NotServed("an array of several dimensions", at: subscript.At);
+        List<PgTerm.Operator> chain = [subscript];
+        while (chain[0].Sides[0] is PgTerm.Operator { Sign: "[]" or "[:]", IsParenthesized: false } inner && chain.Count <= PgMatrix.MaxDimensions)
+            chain.Insert(0, inner);
+        var container = scope.Lower(chain[0].Sides[0]);
+        var hasJsonKey = container.Type.Element == PgType.Jsonb && chain.Exists(one => one.Sides[1] is PgTerm.Constant { Value: string });
+        if (chain.Count == 1 || container.Type.Element is null || hasJsonKey) return chain.Aggregate(container, Subscript);
+        if (chain.Count > PgMatrix.MaxDimensions) throw PgMatrix.TooDeep();
+
+        // Beside a slice, [2] means [1:2].
+        var isSlice = chain.Exists(one => one.Sign == "[:]");
+        var bounds = chain.SelectMany(one => isSlice && one.Sign == "[]" ? [PgTermParser.Number(one.At, "1"), one.Sides[1]] : one.Sides[1..])
+            .Select(bound => _statement.Convert(scope.Lower(bound), PgType.Int4, CastPlace.Assignment));
+        return _statement.Apply(subscript.At, isSlice ? MatrixFunctions.SliceName : MatrixFunctions.ElementName, [container, .. bounds]);
+    }
+
+    private Typed Subscript(Typed container, PgTerm.Operator subscript)
+    {
+        Typed[] sides = [container, .. subscript.Sides.Skip(1).Select(scope.Lower)];
         if (sides is [var document, var key] && document.Type == PgType.Jsonb && key.Type.Category is not ('S' or 'X') && !key.Type.IsInteger
             && !_statement.ReadsLooseValues)
             throw PgError.Mismatch($"subscript type {key.Type} is not supported", key.At);
@@ -117,9 +132,16 @@ internal sealed class TermLowering(PgScope scope)
 
         if (cast.Type == PgType.Record.Array && scope.Lower(cast.Value) is { Type.Element.Form: PgForm.Record } rows) return rows;
         if (cast.Type == PgType.Bit) return BitStrings.Cast(scope.Lower(cast.Value), cast.Sizes, _statement);
-        if (cast is { Value: PgTerm.Operator { Sign: "array" } list, Type.Element: { } element })
-            return _statement.List(cast.At, cast.Type, Array.ConvertAll(list.Sides, item => Cast(cast with { Value = item, Type = element })));
-        var value = _statement.Convert(scope.Lower(cast.Value), cast.Type == PgType.Unknown ? PgType.Text : cast.Type, CastPlace.Explicit);
+        if (cast is not { Value: PgTerm.Operator { Sign: "array" } list, Type.Element: { } element }) return Cast(scope.Lower(cast.Value), cast);
+        var items = Array.ConvertAll(list.Sides, item => item is PgTerm.Operator { Sign: "array" } ? Cast(cast with { Value = item }) : scope.Lower(item));
+        return Array.Exists(items, item => item.Type.Element is not null)
+            ? MatrixFunctions.Stack(_statement, cast.At, cast.Type, Array.ConvertAll(items, item => Cast(item, cast)))
+            : _statement.List(cast.At, cast.Type, Array.ConvertAll(items, item => Cast(item, cast with { Type = element })));
+    }
+
+    private Typed Cast(Typed given, PgTerm.Cast cast)
+    {
+        var value = _statement.Convert(given, cast.Type == PgType.Unknown ? PgType.Text : cast.Type, CastPlace.Explicit);
         return cast.Sizes is [] ? value
             : _statement.Builtin(value.At, PgFunctionCatalog.Size, cast.Type, [value], string.Join(' ', cast.Sizes));
     }
@@ -132,7 +154,9 @@ internal sealed class TermLowering(PgScope scope)
         var (query, columns) = new QueryLowering(scope).Lower(nested.Query);
         var type = nested.Kind == SubQueryKind.Exists ? PgType.Bool
             : columns is [var only] ? only.Type : throw PgError.Syntax("subquery must return only one column", nested.At);
-        var result = new Typed(new SubQuery(query, nested.Kind).Of(nested.At), nested.Kind == SubQueryKind.List ? type.Array : type);
+        var result = new Typed(new SubQuery(query, nested.Kind).Of(nested.At), nested.Kind == SubQueryKind.List ? (type.Element ?? type).Array : type);
+        if (nested.Kind == SubQueryKind.List && type.Element is not null)
+            result = _statement.Map("accumulate", result, result.Type, arrays => MatrixFunctions.Accumulate((object?[])arrays));
         if (nested.Kind != SubQueryKind.Exists) result = result with { Collation = Collation.Implicit(columns[0].Value.Collation?.Name) };
         if (_statement.VolatileCalls > volatileCalls) _statement.VolatileSubqueries[nested] = (scope, result);
         return result;
@@ -145,6 +169,8 @@ internal sealed class TermLowering(PgScope scope)
         "true" or "false" => _statement.Truth(sides[0], "IS").Is(sign == "true"),
         "case" => Case(at, sides),
         "row" => Row(at, [.. sides.Select((side, place) => new PgOutput($"f{place + 1}", side))]),
+        "array" when Array.Exists(sides, side => side.Type.Element is not null) && _statement.Alike(sides, "ARRAY") is var arrays =>
+            MatrixFunctions.Stack(_statement, at, arrays[0].Type, arrays),
         "array" => _statement.Alike(sides, "ARRAY") is [var first, ..] items ? _statement.List(at, first.Type.Array, items)
             : throw PgError.Of("42P18", "cannot determine type of empty array", at),
         "[]" when sides[0].Type.Element is not null => _statement.Apply(at, sign, sides[0], _statement.Convert(sides[1], PgType.Int4, CastPlace.Assignment)),

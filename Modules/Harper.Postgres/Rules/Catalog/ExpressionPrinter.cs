@@ -139,7 +139,7 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     }
 
     private Printed ArrayOf(Printed[] items, PgType element) =>
-        new($"ARRAY[{Listed(items.Select(item => As(item, element)))}]", element.ArrayOrNone ?? PgType.Unknown);
+        new($"ARRAY[{Listed(items.Select(item => As(item, element)))}]", (element.Element ?? element).ArrayOrNone ?? PgType.Unknown);
 
     private Printed Case(Printed[] parts)
     {

@@ -236,6 +236,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         {
             PgForm.Numeric => [(given - 4) >> 16, (((given - 4) & 0x7FF) ^ 0x400) - 0x400],
             PgForm.Text when type == PgType.Varchar || type == PgType.Bpchar => [given - 4],
+            _ when type == PgType.TimeTz => [given],
             PgForm.Time or PgForm.Interval when type != PgType.Date => [given & 0xFFFF],
             _ => [],
         };

@@ -128,7 +128,7 @@ internal static class StandardTables
         ({ Form: PgForm.Numeric }, var size) => [null, null, size, 10, size is null ? null : column.Sized!.Scale, null],
 
         // The type Date of an attribute has milliseconds.
-        ({ Form: PgForm.Time or PgForm.Interval } type, var size) =>
+        ({ Category: 'D' or 'T' } type, var size) =>
             [null, null, null, null, null, column.Sized is null ? 3 : type == PgType.Date ? 0 : size ?? DigitsOfSecond],
         _ => new object?[6],
     };

@@ -17,7 +17,8 @@ internal sealed class BoundConstants(PgContext context)
     public void Add(int at, string written, object value, PgType type)
     {
         var element = type.Element ?? type;
-        if (element == PgType.Timestamptz || element.IsComposite || (element.Form == PgForm.Time && !PgTime.IsIso(written)))
+        if (element == PgType.Timestamptz || element == PgType.TimeTz || element.IsComposite
+            || (element.Form == PgForm.Time && !PgTime.IsIso(written)))
             _constants.Add((at, written, PgText.Of(value, type, context)));
         else if (value is PgInterval span && IntervalStyles.DependsOnStyle(written))
             _constants.Add((at, written, span.Stored.ToString()));

@@ -17,6 +17,7 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
         from function in PgNumberFunctions.All.Concat(PgTextFunctions.All).Concat(PgPatterns.All).Concat(PgTimeFunctions.All).Concat(PgFormats.All)
             .Concat(PgNumberFormats.All).Concat(PgListFunctions.All).Concat(PgJsonFunctions.All).Concat(PgCatalogFunctions.All).Concat(PgUuidFunctions.All)
             .Concat(PgRegexFunctions.All).Concat(AsciiFunctions.All).Concat(PgNumericFunctions.All).Concat(PgPeriodFunctions.All).Concat(PgUtilityFunctions.All)
+            .Concat(MatrixFunctions.All).Concat(TimeTzFunctions.All)
             .Concat(PgByteaFunctions.All).Concat(PgHashFunctions.All).Concat(PgJsonOutputFunctions.All).Concat(SubscriptAssignments.All).Concat(JsonRecords.Functions)
             .Concat(PgInetFunctions.All).Concat(TextSearchFunctions.All).Concat(CitextFunctions.All)
         from name in function.Names.Split(' ')
@@ -131,6 +132,7 @@ internal sealed record PgChoice(PgFunction Function, PgType[] Types, PgType Resu
     {
         try
         {
+            if (NonFiniteMath.Applies(Function, values)) return NonFiniteMath.Apply(Function, values, Result);
             var result = Function.Apply(new PgArguments(values, Types, PgContext.Of(run), run));
             return Function.GivesRows && result is not null ? Listed(result, Result, run) : Held(result, Result, run);
         }
@@ -140,18 +142,18 @@ internal sealed record PgChoice(PgFunction Function, PgType[] Types, PgType Resu
         }
     }
 
-    private static object? Held(object? result, PgType type, SqlRun run) => (result, type.Form) switch
+    private object? Held(object? result, PgType type, SqlRun run) => (result, type.Form) switch
     {
         (long micros, PgForm.Time) => PgTime.Value(micros),
         (int whole, _) => (double)whole,
         (long whole, _) => PgValue.Whole(whole, type),
         (Int128 whole, _) => PgValue.Whole(whole, type),
-        (double number, PgForm.Float) => PgValue.Narrowed(number, type),
-        (not null, PgForm.List) => Listed(result, type.Element!, run),
+        (double number, PgForm.Float) when Function.Result[^1] != 'T' => PgValue.Narrowed(number, type),
+        (not (null or PgMatrix), PgForm.List) => Listed(result, type.Element!, run),
         _ => result,
     };
 
-    private static object?[] Listed(object items, PgType type, SqlRun run) => [.. ((System.Collections.IEnumerable)items).Cast<object?>().Select(item =>
+    private object?[] Listed(object items, PgType type, SqlRun run) => [.. ((System.Collections.IEnumerable)items).Cast<object?>().Select(item =>
     {
         run.Make(SqlValue.Size(item));
         return Held(item, type, run);
@@ -182,7 +184,11 @@ internal readonly record struct PgArguments(object?[] Values, PgType[] Types, Pg
 
     public PgInterval Span(int place) => (PgInterval)Values[place]!;
 
-    public object?[] List(int place) => (object?[]?)Values[place] ?? [];
+    public object?[] List(int place) =>
+        Values[place] is PgMatrix ? throw PgError.NotServed("an array of several dimensions in this function") : Elements(place);
+
+    /// <summary>The elements of an array of any dimensions.</summary>
+    public object?[] Elements(int place) => Values[place] is { } array ? PgMatrix.ElementsOf(array) : [];
 
     public JsonElement Json(int place) => PgJson.Parse(Text(place));
 

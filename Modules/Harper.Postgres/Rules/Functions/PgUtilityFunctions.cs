@@ -21,7 +21,6 @@ internal static class PgUtilityFunctions
 
     private static IEnumerable<PgFunction> OfSession =>
     [
-        Strict("current_time", "> timetz", a => PgText.Of(PgTime.Value(a.Context.Now), PgType.Timestamptz, a.Context).Split(' ')[1]),
         Strict(NextTransactionId, "> int8", a => a.Context.Settings.NextTransactionId()),
 
         // Schema tools write textin(regclassout(x)) for x::text.

@@ -83,7 +83,7 @@ internal sealed class StoredJsonOperators(SqlFunction reader, (StoredJsonOperato
             object?[] items when Array.TrueForAll(items, item => item is string or double) => key => Array.IndexOf(items, key) >= 0,
             _ => null,
         };
-        if (has is null) return Unhandled;
+        if (has is null || keys is PgMatrix) return Unhandled;
         if (keys is not object?[] several) return SqlValue.Of(has(PgValue.Text(keys)));
         return SqlValue.Of(needsAll ? several.OfType<string>().All(has) : several.OfType<string>().Any(has));
     }

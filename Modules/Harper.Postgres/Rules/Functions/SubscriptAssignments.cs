@@ -9,11 +9,12 @@ internal static class SubscriptAssignments
 {
     public const string Name = "[]=";
 
-    public static IEnumerable<PgFunction> All => [Lax(Name, "_T T int4 > _T", OfArray), Lax(Name, "jsonb jsonb ... > jsonb", OfJsonb)];
+    public static IEnumerable<PgFunction> All => [Lax(Name, "_T T int4 ... > _T", OfArray), Lax(Name, "jsonb jsonb ... > jsonb", OfJsonb)];
 
-    private static List<object?> OfArray(PgArguments a)
+    private static object OfArray(PgArguments a)
     {
         RequireSubscripts(a);
+        if (a.Count > 3 || a[0] is PgMatrix) return MatrixFunctions.Assign(a);
         if (a.Whole(2) < 1 || (a.List(0) is [] && a.Whole(2) > 1)) throw PgError.NotServed("an array whose lower bound is not 1");
         return With([.. a.List(0)], (int)a.Whole(2) - 1, _ => a[1], a.Run);
     }

@@ -29,7 +29,7 @@ internal sealed class ArrayKeyExtractor(PgType element) : IKeyExtractor
     private IEnumerable<byte[]> ElementKeys(object array)
     {
         var key = new ByteBuilder(32);
-        foreach (var item in ((object?[])array).OfType<object>())
+        foreach (var item in PgMatrix.ElementsOf(array).OfType<object>())
         {
             var hasKey = IndexKeyCodec.TryWrite(element.EqualityKey(item), key.Clear());
             yield return hasKey ? key.Slice(0, Math.Min(key.Length, MaxKeyBytes)).ToArray() : OtherElement;

@@ -32,7 +32,7 @@ internal sealed class JsonbKeyExtractor(bool indexesNames) : IKeyExtractor
             return (scalars.Count > 0 ? scalars : KeysOf(operand)).Select(key => new SoughtKey[] { key });
         }
 
-        var names = (operand as object?[] ?? [operand]).OfType<string>().Select(NameKey);
+        var names = (operand is string ? [operand] : PgMatrix.ElementsOf(operand)).OfType<string>().Select(NameKey);
         return operation == "?|" ? [[.. names]] : names.Select(key => new SoughtKey[] { key });
     }
 

@@ -38,7 +38,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
     public static Constant Number(int at, string digits) => !long.TryParse(digits, out var whole) ? new(at, PgNumeric.Parse(digits), PgType.Numeric)
         : new(at, PgValue.Whole(whole, PgType.Int8), whole == (int)whole ? PgType.Int4 : PgType.Int8);
 
-    private static PgTerm Parenthesized(PgTerm term) => term is Operator { Sign: "[:]" } slice ? slice with { IsParenthesized = true } : term;
+    private static PgTerm Parenthesized(PgTerm term) => term is Operator { Sign: "[]" or "[:]" } slice ? slice with { IsParenthesized = true } : term;
 
     private static PgTerm Negated(PgTerm test, bool isNegated) => isNegated ? new Operator(test.At, "not", test) : test;
 
@@ -163,6 +163,10 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         }
     }
 
+    /// <summary>The inner arrays of <c>ARRAY[[1, 2], [3, 4]]</c> need no keyword.</summary>
+    private Operator ArrayItems(int at) => new(
+        at, "array", tokens.Is("[") ? [.. tokens.Before("]", tokens.List(() => tokens.Nested(() => ArrayItems(tokens.Expect("[").At))))] : Until("]"));
+
     private Operator Subscript(PgTerm list)
     {
         var first = tokens.Is(":") ? Number(list.At, "0") : Parse();
@@ -186,8 +190,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
 
         if (tokens.Is("(")) return Enclosed() is var values && values is [var only] ? Parenthesized(only) : new Operator(at, "row", values);
         if (tokens.Take("row", "(")) return new Operator(at, "row", Until(")"));
-        if (tokens.Take("array", "["))
-            return tokens.Is("[") ? throw PgError.NotServed("an array of several dimensions") : new Operator(at, "array", Until("]"));
+        if (tokens.Take("array", "[")) return ArrayItems(at);
         if (tokens[1].Is("(") && tokens.TakeAny("exists", "array") is { } word)
             return new Nested(at, queries.Enclosed(), word == "array" ? SubQueryKind.List : SubQueryKind.Exists);
         if (tokens.Take("cast", "(")) return tokens.Before(")", PgTypeParser.CastOf(tokens.Before("as", Parse()), tokens));

@@ -56,11 +56,13 @@ internal static class RoutineTables
     {
         PgRoutine routine => routine.Declared.RequiredRoutines,
         PgTrigger trigger => trigger.Declared.RequiredRoutines,
+        PgUserType { Declared: DomainDeclaration domain } => RoutineReferences.IdsIn(domain.Default),
+        PgUserType.Check check => RoutineReferences.IdsIn(check.Declared.Condition.Text),
         PgView view => view.Declared.RequiredRoutines,
         PgDefault value => RoutineReferences.IdsIn(value.Column.Generated?.Text ?? value.Column.Default),
         PgIndex index => (index.Declared.Routines ?? []).Select(routine => routine.Id),
         PgConstraint constraint => RoutineReferences.IdsIn(
-            constraint.Table.Definition.Declaration?.Checks.FirstOrDefault(check => check.Name == constraint.Name)?.Condition.Text),
+            constraint.Table.Definition.Declaration?.OwnChecks.FirstOrDefault(check => check.Name == constraint.Name)?.Condition.Text),
         _ => [],
     };
 

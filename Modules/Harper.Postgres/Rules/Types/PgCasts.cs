@@ -38,6 +38,8 @@ internal static class PgCasts
         return (from.Form, to.Form) switch
         {
             (PgForm.Whole, PgForm.Whole) => to.IsOid ? CastPlace.Implicit : CastPlace.Assignment,
+            _ when (from, to) == (PgType.Time, TimeTz) => CastPlace.Implicit,
+            _ when (from, to) == (TimeTz, PgType.Time) || (from, to) == (Timestamptz, TimeTz) => CastPlace.Assignment,
             (PgForm.Json, PgForm.Json) => CastPlace.Assignment,
             (PgForm.Time, PgForm.Interval) when from == PgType.Time => CastPlace.Implicit,
             (PgForm.Time or PgForm.Interval, PgForm.Time) when to == PgType.Time && from != Date => CastPlace.Assignment,
@@ -67,7 +69,7 @@ internal static class PgCasts
     public static Volatility VolatilityOf(PgType from, PgType to)
     {
         if (from.Element is { } one && to.Element is { } other) return VolatilityOf(one, other);
-        if (to.HasDomain || to.Form == PgForm.Record) return Volatility.Stable;
+        if (to.HasDomain || to == TimeTz || to.Form == PgForm.Record) return Volatility.Stable;
         var usesText = from.Category == 'S' || to.Category == 'S';
         var isStable = usesText ? from.HasStableText || to.HasStableText : from == Timestamptz || to == Timestamptz;
         return isStable ? Volatility.Stable : Volatility.Immutable;
@@ -88,23 +90,26 @@ internal static class PgCasts
         (PgForm.Text or PgForm.Uuid or PgForm.Json, PgForm.Text) when to != Letter => null,
         (PgForm.Truth, PgForm.Text) => (value, _) => value is true ? "true" : "false",
         (PgForm.List, PgForm.List) => Conversion(from.Element!, to.Element!) is not { } each ? null
-            : (value, context) => System.Array.ConvertAll((object?[])value, item => item is null ? null : each(item, context)),
+            : (value, context) => PgMatrix.Map(value, item => item is null ? null : each(item, context)),
         _ when (from, to) == (Int4, Letter) || (from, to) == (Letter, Int4) =>
             throw PgError.NotServed("a cast between integer and \"char\"", "use chr or ascii"),
         _ when (from == Int2 || from == Int4) && to.IsOid => (value, _) => (double)(uint)PgValue.Long(value),
         _ when from.IsOid && to == Int4 => (value, _) => (double)(int)PgValue.Long(value),
         (PgForm.Whole, PgForm.Whole) => from.IsInteger && to.Length > from.Length ? null : (value, _) => PgValue.Whole(PgValue.Long(value), to),
-        (PgForm.Whole or PgForm.Float, PgForm.Float) => to == Float8 && from != Int8 ? null : (value, _) => PgValue.Narrowed(PgValue.Float(value), to),
+        (PgForm.Whole or PgForm.Float, PgForm.Float) => to == Float8 && from != Int8 ? null
+            : (value, _) => PgNonFinite.Of(value) is null ? PgValue.Narrowed(PgValue.Float(value), to) : value,
         (PgForm.Whole, PgForm.Numeric) => (value, _) => PgNumeric.Of(PgValue.Long(value)),
         (PgForm.Whole, PgForm.Truth) => (value, _) => PgValue.Long(value) != 0,
         (PgForm.Truth, PgForm.Whole) => (value, _) => value is true ? 1d : 0d,
-        (PgForm.Float, PgForm.Whole) => (value, _) => PgValue.Whole((Int128)Math.Round(PgValue.Float(value)), to),
-        (PgForm.Float, PgForm.Numeric) => (value, _) =>
-            PgNumeric.Parse(PgValue.Float(value).ToString(from == Float4 ? "E5" : "E14", CultureInfo.InvariantCulture)).Trimmed(),
+        (PgForm.Float, PgForm.Whole) => (value, _) =>
+            value is PgNonFinite ? throw PgError.OutOfRange(to) : PgValue.Whole((Int128)Math.Round(PgValue.Float(value)), to),
+        (PgForm.Float, PgForm.Numeric) => (value, _) => PgNonFinite.Of(value) is { } special ? PgNumeric.OfNonFinite(special)
+            : PgNumeric.Parse(PgValue.Float(value).ToString(from == Float4 ? "E5" : "E14", CultureInfo.InvariantCulture)).Trimmed(),
         (PgForm.Numeric, PgForm.Whole) => (value, _) => PgValue.Whole(Int128.CreateSaturating(((PgNumeric)value).Rounded(0).Digits), to),
         (PgForm.Time, PgForm.Time) when RankOf(from) < RankOf(to) && to == Timestamp => null,
         (PgForm.Time, PgForm.Time) => (value, context) => PgTime.EndlessText(value) is not null ? to == PgType.Time ? null : value
             : OfLocal(from == Timestamptz ? context.Zone.ToLocal(PgTime.Of(value)) : PgTime.Of(value), to, context.Zone),
+        _ when (from, to) == (Timestamptz, TimeTz) => TimeTzFunctions.FromTimestamp,
         (PgForm.Interval, PgForm.Time) => (value, context) => OfLocal(((PgInterval)value).Micros, to, context.Zone),
         (PgForm.Json, _) when to.Category is 'N' or 'B' => (value, context) => OfJson((string)value, to, context),
         _ => (value, context) => PgText.Parse(PgText.Of(value, from, context), to, context),
@@ -128,13 +133,15 @@ internal static class PgCasts
     public static Func<object, object?> Sizing(PgType type, int[] sizes, CastPlace place)
     {
         if (type.Element is { } element && Sizing(element, sizes, place) is var each)
-            return value => System.Array.ConvertAll((object?[])value, item => item is null ? null : each(item));
+            return value => PgMatrix.Map(value, item => item is null ? null : each(item));
         var sized = PgColumnTypes.Of(type, sizes);
         var (size, limit) = (sized.Size!.Value, sized.Family == TypeFamily.Numeric ? BigInteger.Pow(10, sized.Size.Value - Math.Min(0, sized.Scale)) : 0);
         return sized.Family switch
         {
-            TypeFamily.Numeric => value => ((PgNumeric)value).Rounded(sized.Scale) is var rounded && BigInteger.Abs(rounded.Digits) < limit
+            TypeFamily.Numeric => value => ((PgNumeric)value).Rounded(sized.Scale) is var rounded
+                && (rounded.NonFinite is { } special ? double.IsNaN(special) : BigInteger.Abs(rounded.Digits) < limit)
                 ? rounded : throw PgError.Of("22003", "numeric field overflow"),
+            TypeFamily.TimeTz => value => TimeTzFunctions.Rounded(value, size),
             TypeFamily.Varchar => Cut,
             TypeFamily.Char => value => Padded(Cut(value), size),
             TypeFamily.Interval => value => value is PgInterval span ? new PgInterval(span.Months, span.Days, Rounded(span.Micros)) : null,

@@ -14,7 +14,7 @@ internal static class PgColumnTypes
 
     /// <summary>PostgreSQL and its common extensions have these, so they are refused as not served, and not as unknown.</summary>
     private static readonly FrozenSet<string> NotServed = (
-        "bit varbit box circle line lseg path point polygon cidr macaddr macaddr8 money timetz xml jsonpath pg_lsn xid xid8 cid tid "
+        "bit varbit box circle line lseg path point polygon cidr macaddr macaddr8 money xml jsonpath pg_lsn xid xid8 cid tid "
         + "int4range int8range numrange daterange tsrange tstzrange int4multirange int8multirange nummultirange datemultirange tsmultirange tstzmultirange "
         + "regdictionary regoper regoperator regrole regcollation aclitem hstore ltree vector geometry geography")
         .Split(' ').ToFrozenSet();
@@ -83,7 +83,7 @@ internal static class PgColumnTypes
         (TypeFamily.Numeric, [_, < -PgNumeric.MaxDigits or > PgNumeric.MaxDigits]) =>
             throw Invalid($"NUMERIC scale {sizes[1]} must be between -1000 and 1000", at),
         (TypeFamily.Numeric, [_] or [_, _]) => column with { Size = sizes[0], Scale = sizes.ElementAtOrDefault(1) },
-        (TypeFamily.Time or TypeFamily.Timestamp or TypeFamily.TimestampTz or TypeFamily.Interval, [>= 0 and var digits]) =>
+        (TypeFamily.Time or TypeFamily.TimeTz or TypeFamily.Timestamp or TypeFamily.TimestampTz or TypeFamily.Interval, [>= 0 and var digits]) =>
             column with { Size = Math.Min(digits, MaxTimeDigits) },
         _ => throw PgError.Syntax($"type modifier is not allowed for type \"{column}\"", at),
     };

@@ -48,8 +48,10 @@ internal static class PgJson
     {
         _ when type.HasDomain => Of(value, type.Base, context, separator),
         PgForm.Truth => value is true ? "true" : "false",
+        PgForm.Float or PgForm.Numeric when PgNonFinite.Of(value) is not null => Quoted(PgText.Of(value, type, context)),
         PgForm.Json or PgForm.Whole or PgForm.Float or PgForm.Numeric when !type.IsOid => PgText.Of(value, type, context),
         PgForm.Time => Quoted(PgTime.EndlessText(value) ?? PgTime.Text(PgTime.Of(value), type, context.Zone, isJson: true)),
+        _ when value is PgMatrix matrix => $"[{string.Join(separator, matrix.Slices().Select(slice => Of(slice, type, context)))}]",
         PgForm.List => $"[{string.Join(separator, ((object?[])value).Select(item => Of(item, type.Element!, context)))}]",
         PgForm.Record =>
             $"{{{string.Join(separator, ((object?[])value).Zip(type.Fields, (item, field) => $"{Quoted(field.Name)}:{Of(item, field.Type, context)}"))}}}",

@@ -20,6 +20,12 @@ internal sealed class PgStoredValues(ColumnType column, PgType type)
     {
         if (!column.IsArray) return ReadOne(stored);
         if (stored is not object?[] items) return null;
+        if (items is [object?[], ..] && column.Family != TypeFamily.Jsonb)
+        {
+            var slices = Array.ConvertAll(items, item => item is null ? null : Read(item));
+            return slices.Contains(null) ? null : PgMatrix.Stack(slices);
+        }
+
         var read = new object?[items.Length];
         for (var place = 0; place < items.Length; place++)
             if (items[place] is { } item && (read[place] = ReadOne(item)) is null) return null;
@@ -27,11 +33,19 @@ internal sealed class PgStoredValues(ColumnType column, PgType type)
     }
 
     /// <summary>Rounds a value to the sizes of the column, or refuses it, and gives what is stored.</summary>
-    public object? Write(object value) =>
-        column.IsArray ? Array.ConvertAll((object?[])value, item => item is null ? null : Spelled(Fitted(item)!)) : Spelled(Fitted(value)!);
+    public object? Write(object value) => value switch
+    {
+        // Dimensions are stored as nested lists, and a jsonb element can be a list itself.
+        PgMatrix when column.Family == TypeFamily.Jsonb => throw PgError.NotServed("storing a jsonb array of several dimensions", "use one jsonb value"),
+        PgMatrix matrix => matrix.Slices().Select(Write).ToArray(),
+        _ => column.IsArray ? Array.ConvertAll((object?[])value, item => item is null ? null : WriteOne(item)) : WriteOne(value),
+    };
 
     /// <summary>A single value in the stored form. One that the column could not hold equals no stored value, but has its place among them.</summary>
     public object? Spelled(object value) => _codec.ToStored(value, _single);
+
+    /// <summary>Scans and indexes take a stored NaN for null.</summary>
+    private object? WriteOne(object value) => value is PgNonFinite ? throw PgNonFinite.NotStored(_single) : Spelled(Fitted(value)!);
 
     private object? ReadOne(object stored) => _codec.FromStored(stored, _single, _element);
 }

@@ -87,16 +87,21 @@ internal static partial class PgTime
 
     public static long Parse(string text, PgType type, PgContext context)
     {
+        var (day, clock, zone) = PartsOf(text, type, context);
+        return type == PgType.Date ? day : type == PgType.Time ? clock : type == PgType.Timestamp ? day + clock : zone.ToMoment(day + clock);
+    }
+
+    public static (long Day, long Clock, PgZone Zone) PartsOf(string text, PgType type, PgContext context)
+    {
         PgError.RefuseEndless(text);
         var now = context.Zone.ToLocal(context.Now);
-        var (day, clock, zone) = text.Trim().Trim('(', ')').ToLowerInvariant() switch
+        return text.Trim().Trim('(', ')').ToLowerInvariant() switch
         {
             "now" => (Floor(now, Day), now - Floor(now, Day), new PgZone(null, now - context.Now)),
             "epoch" when type != PgType.Time => (0, 0, PgZone.Utc),
             "allballs" when type == PgType.Time => (0, 0, PgZone.Utc),
             _ => Spelled(text.Trim(), type, context),
         };
-        return type == PgType.Date ? day : type == PgType.Time ? clock : type == PgType.Timestamp ? day + clock : zone.ToMoment(day + clock);
     }
 
     /// <summary>Such a text means the same on every day and under every DateStyle.</summary>

@@ -45,7 +45,8 @@ internal static class DomainConstraints
         bool Holds(object? value, PgType outer, int depth)
         {
             if (depth == path.Length) return test([value]) is not false;
-            if (value is not object?[] parts) return true;
+            if (value is null) return true;
+            var parts = PgMatrix.ElementsOf(value);
             return path[depth] is { } index ? Holds(parts[index], outer.Fields[index].Type.Base, depth + 1)
                 : Array.TrueForAll(parts, element => Holds(element, outer.Element!, depth + 1));
         }

@@ -40,7 +40,7 @@ internal sealed class DomainValues(PgContext context)
     {
         Nesting.StatementState.CheckStack();
         if (type.Column is null)
-            return value is null ? null : Array.ConvertAll((object?[])value, item => Checked(item, type.Element!, context, place));
+            return value is null ? null : PgMatrix.Map(value, item => Checked(item, type.Element!, context, place));
         var domain = context.Catalog.SchemaOf(type.Database!).Domain(type.Name) ?? throw SchemaDraft.MissingType([new(type.Name)]);
         if (value is null && domain.IsRequired) throw PgError.Of("23502", $"domain {named} does not allow null values");
         value = domain.BaseType.HasDomain

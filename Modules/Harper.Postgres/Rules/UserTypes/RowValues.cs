@@ -71,6 +71,7 @@ internal static class RowValues
     /// <summary>The flag before each part sorts nulls last.</summary>
     private static object? KeyOf(object? value, PgType type) => value switch
     {
+        PgMatrix => MatrixFunctions.WithShape((object?[])KeyOf(PgMatrix.ElementsOf(value), type)!, value),
         object?[] parts =>
             parts.SelectMany((part, index) => new[] { part is null, KeyOf(part, (type.Element ?? type.Fields[index].Type).Base) }).ToArray(),
         string json when type == PgType.Jsonb => PgJson.SortKey(json),

@@ -153,6 +153,11 @@ internal sealed class TypePropagation(SchemaDraft draft)
     {
         var type = Current(column.Type, [owner.Name]);
         if (type == column.Type) return column;
+
+        // A role sees a row type without the columns that are hidden from it, and must not learn of them through a column of its own.
+        var isNew = draft.Before.FindType(owner.Name) is not { } old || !UserTypes.ColumnsOf(old).Any(one => one.Type == column.Type);
+        if (isNew && !draft.Catalog.Sight.SuperUser && !HasSameLayout(column.Type, type))
+            throw PgError.Of("42501", $"permission denied for type {column.Type}");
         if (owner is TableDeclaration && !KeepsFieldTypes(column.Type, type))
             throw PgError.Of(PgError.NotServedState, $"cannot alter the type of a field because column \"{owner.Name}.{column.Name}\" uses it");
         if (!KeepsLabels(column.Type, type) && KeepsFieldTypes(column.Type, type))

@@ -69,12 +69,12 @@ internal sealed partial class PlInterpreter
         var (array, type) = await EvaluateAsync(loop.Array).ConfigureAwait(false);
         if (array is null) throw PgError.Of("22004", "FOREACH expression must not be null");
         var element = type.Element ?? throw PgError.Mismatch($"FOREACH expression must yield an array, not type {type}");
-        var items = (object?[])array;
-        var dimensions = Math.Min(items.Length, 1);
+        var items = PgMatrix.ElementsOf(array);
+        var dimensions = PgMatrix.LengthsOf(array).Length;
         if (loop.Slice > dimensions) throw PgError.Of("2202E", $"slice dimension ({loop.Slice}) is out of the valid range 0..{dimensions}");
         if (loop.Targets is [{ Path: [] } only] && (_frame[only.Variable].Type.Element is null) == (loop.Slice > 0))
             throw PgError.Mismatch($"FOREACH {(loop.Slice > 0 ? "... SLICE loop variable must" : "loop variable must not")} be of an array type");
-        if (loop.Slice > 0) (items, element) = ([array], type);
+        if (loop.Slice > 0) (items, element) = (array is PgMatrix matrix ? [.. matrix.Slices(loop.Slice)] : [array], type);
         if (loop.Targets.Count > 1 && element.Form != PgForm.Record) throw PgError.Mismatch("cannot assign non-composite value to a row variable");
 
         // The buffer accounts for the array, which no variable may be holding.

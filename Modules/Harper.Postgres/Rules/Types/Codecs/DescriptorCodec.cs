@@ -9,6 +9,7 @@ internal sealed class DescriptorCodec : PgCodec
 {
     public override object Parse(string text, PgType type, PgContext context)
     {
+        if (type == PgType.TimeTz) return TimeTzFunctions.Parse(text, context);
         var column = type.Column!;
         if (column.Descriptor.Input(column, text) is { } stored) return FromStored(stored, column, type)!;
         if (column.Family != TypeFamily.Enum) throw PgError.BadText(type, text);
