@@ -78,6 +78,13 @@ DO $$ DECLARE a int := 2; k int := 5; BEGIN ALTER TABLE made ADD b int CHECK (a 
 DO $$ BEGIN FOR i IN 1..3 LOOP RAISE INFO '% % %', current_setting('app.n', true), to_regclass('later'), '2020-01-01 00:00Z'::timestamptz::text;
   PERFORM set_config('app.n', i::text, true); SET LOCAL TIME ZONE 'Asia/Tokyo'; IF i = 2 THEN CREATE TABLE later (a serial); END IF; END LOOP; END $$
 DO $$ DECLARE n int; BEGIN FOR i IN 1..3 LOOP n := nextval('later_a_seq'); RAISE INFO '% %', n, random() = random(); END LOOP; END $$
+DO $$ #variable_conflict use_column DECLARE k int := 2; n int; BEGIN DELETE FROM item WHERE id = 111;
+  WITH u AS (UPDATE item SET price = k WHERE id <= k RETURNING id) SELECT u.id INTO k FROM u, item WHERE item.id = k ORDER BY 1;
+  GET DIAGNOSTICS n = ROW_COUNT; RAISE INFO '% %', k, n; END $$
+DO $$ DECLARE k int := 3; BEGIN FOR i IN 1..3 LOOP CREATE TEMP TABLE scratch AS SELECT k * i AS n; SELECT n INTO k FROM scratch; DROP TABLE scratch;
+  END LOOP; RAISE INFO '%', k; END $$
+CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TYPE state AS (m mood, p positive)
+DO $$ DECLARE m mood := 'sad'; p positive := 1; s state := (m, p); BEGIN s.m := 'fine'; RAISE INFO '% % %', s, m < s.m, pg_typeof(p); s.p := p - 1; END $$
 TABLE item ORDER BY id
 -- Errors
 DO $$ BEGIN RAISE DEBUG 'a'; RAISE LOG 'b'; RAISE NOTICE 'c' USING DETAIL = 1, HINT = 'h'; RAISE WARNING 'd'; RAISE NOTICE division_by_zero;

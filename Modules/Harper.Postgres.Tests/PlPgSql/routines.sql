@@ -23,7 +23,7 @@ CREATE FUNCTION report() RETURNS TABLE (id int, label text) LANGUAGE plpgsql AS 
 SELECT * FROM report()
 CREATE FUNCTION wrong() RETURNS TABLE (n int) LANGUAGE plpgsql AS $$ BEGIN RETURN QUERY SELECT count(*) FROM account; END $$; SELECT wrong()
 CREATE FUNCTION richer(a account) RETURNS account LANGUAGE plpgsql AS $$ BEGIN a.balance := a.balance + 0.005; RETURN a; END $$
-SELECT richer(account), (richer(account)).owner FROM account ORDER BY id
+SELECT richer(account)::text, (richer(account)).owner FROM account ORDER BY id
 CREATE FUNCTION pay(amount numeric) RETURNS SETOF account LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN FOR r IN TABLE account ORDER BY id LOOP BEGIN
   RETURN QUERY UPDATE account SET balance = balance - amount WHERE id = r.id RETURNING *; EXCEPTION WHEN check_violation THEN RETURN NEXT r; END;
   END LOOP; END $$

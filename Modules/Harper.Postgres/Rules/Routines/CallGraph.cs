@@ -46,5 +46,6 @@ internal sealed class CallGraph
     }
 
     private static bool ReadsNothing(PgStatement statement) => statement is PgStatement.Read { IsCall: false }
-        && statement.Tables.TrueForAll(path => path is [var name] && statement.CommonNames.Contains(name.Value));
+        && statement.Tables.TrueForAll(path => (path is [var name] && statement.CommonNames.Contains(name.Value))
+            || statement.Calls.Exists(call => ReferenceEquals(call.Path, path)));
 }

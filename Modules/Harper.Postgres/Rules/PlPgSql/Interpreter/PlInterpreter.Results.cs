@@ -15,7 +15,8 @@ internal sealed partial class PlInterpreter
     /// <summary>The value is cast after all blocks have ended, so no handler of this function catches a failed cast.</summary>
     private object? ResultOf(bool hasReturned)
     {
-        if (call.Declaration.ReturnsSet || call.Routine.Result == PgType.Void) return null;
+        if (call.Declaration.ReturnsSet) return null;
+        if (call.Routine.Result == PgType.Void) return call.Declaration.IsProcedure ? null : "";
         if (hasReturned && _returned is { } value)
             return AsResult(value, call.Trigger is null ? "returned record type does not match expected record type"
                 : "returned row structure does not match the structure of the triggering table");

@@ -67,10 +67,11 @@ internal sealed partial class PlInterpreter
     {
         var (query, into) = (execute.Query, execute.Into);
         var statement = query.Using is null ? query.Sql.Statement : null;
+        if (statement is PgStatement.WithWrites with) statement = with.Primary;
         var needsOneRow = into is { IsStrict: true } || statement is PgStatement.Write;
         var limit = statement is null ? long.MaxValue : needsOneRow ? 2 : 1;
         var (result, row) = await FirstRowAsync(query, limit).ConfigureAwait(false);
-        _rowCount = result.Count;
+        _rowCount = statement is PgStatement.Read ? Math.Min(result.Count, limit) : result.Count;
         if (statement is PgStatement.Read or PgStatement.Write) SetFound(result.Count > 0);
         if (into is null)
         {
