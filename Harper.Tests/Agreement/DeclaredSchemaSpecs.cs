@@ -56,6 +56,19 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     }
 
     [Fact]
+    public void The_first_function_should_raise_the_format_and_survive_reopening()
+    {
+        var routine = new RoutineDeclaration("f", "1") { Body = "SELECT $1", Parameters = [new("n", new("int4"))] };
+        Declare(schema => schema.With(routine));
+        _node.Reopen();
+
+        Assert.Equal(routine.ToText(), Assert.Single(Catalog.Schema.Overloads("f")).ToText());
+        var format = new ByteBuilder();
+        Assert.True(_node.Store.TryGet(Family.Meta, [(byte)MetaKind.Format], format));
+        Assert.Equal(MetaKeys.ExtendedSchemaFormat, format.Written[0]);
+    }
+
+    [Fact]
     public void A_transaction_that_fails_after_its_declarations_should_leave_nothing()
     {
         var taken = Put("pets", "a") with { Mode = WriteMode.Insert, Condition = WriteCondition.New };

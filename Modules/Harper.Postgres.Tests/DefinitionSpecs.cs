@@ -16,7 +16,7 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
     [Theory]
     [InlineData("CREATE FOREIGN TABLE t (id int) SERVER s", "CREATE FOREIGN TABLE is")]
     [InlineData("CREATE EXTENSION hstore", "CREATE EXTENSION is")]
-    [InlineData("CREATE OR REPLACE FUNCTION f() RETURNS int AS 'SELECT 1' LANGUAGE sql", "CREATE OR REPLACE FUNCTION is")]
+    [InlineData("CREATE OR REPLACE FUNCTION f() RETURNS int AS 'return 1' LANGUAGE plperl", "the language plperl is")]
     [InlineData("COMMENT ON EXTENSION hstore IS 'x'", "COMMENT ON EXTENSION is")]
     [InlineData("CREATE TABLE t (id int) PARTITION BY RANGE (id)", "PARTITION BY")]
     [InlineData("CREATE TABLE t (id int, EXCLUDE USING gist (id WITH =))", "EXCLUDE")]

@@ -45,12 +45,12 @@ CREATE FUNCTION cost(i item) RETURNS numeric LANGUAGE sql AS 'SELECT i.price * $
 CREATE FUNCTION upto(int) RETURNS SETOF int LANGUAGE sql STRICT AS 'SELECT generate_series(1, $1)'
 CREATE FUNCTION anything() RETURNS SETOF record LANGUAGE sql AS $$VALUES (1, 'a')$$
 SELECT * FROM items(1) WITH ORDINALITY
-SELECT items(2), names(2), upto(3)
+SELECT items(2)::text, names(2), upto(3)
 SELECT i.id, x.label FROM item i, names(i.n) x ORDER BY 1, 2
 SELECT i.id, u FROM item i LEFT JOIN upto(i.n - 1) u ON true ORDER BY 1
 SELECT *, split(5), (split(6)).a, (one(1)).* FROM split(1)
 SELECT * FROM one(9)
-SELECT x, to_jsonb(x), cost(x) FROM one(1) x
+SELECT x::text, to_jsonb(x), cost(x) FROM one(1) x
 SELECT * FROM upto(NULL)
 SELECT * FROM public.upto(2)
 SELECT cost(item), one(9) IS NULL FROM item ORDER BY id
@@ -107,6 +107,19 @@ BEGIN READ ONLY; SELECT note('x')
 ROLLBACK
 BEGIN; DECLARE c CURSOR WITH HOLD FOR SELECT note('held'); COMMIT; SELECT latest(); FETCH c; CLOSE c
 BEGIN ISOLATION LEVEL SERIALIZABLE; UPDATE item SET n = note('serial') + notes() WHERE id = 2 RETURNING n; COMMIT
+WITH u AS (UPDATE item SET n = note('in with') WHERE id = 2 RETURNING n) SELECT n, note('after with'), notes() FROM u
+WITH i AS (INSERT INTO item (name) VALUES ('w') RETURNING id) INSERT INTO item (n) SELECT note('second') FROM i RETURNING n
+CREATE TABLE copied AS SELECT note('ctas'), name_of(id) FROM item WHERE id < 3; SELECT * FROM copied ORDER BY 1
+SELECT sum(note('s')) > 0, sum(note('s')) > 0 FROM item
+SELECT count(*) FROM item a JOIN item b ON a.id = b.id AND note('on' || a.id) > 0 WHERE a.id = 1
+SELECT note('arm') UNION ALL SELECT note('arm') ORDER BY 1
+SELECT EXISTS (SELECT FROM item WHERE note('exists') > 0), ARRAY[note('a'), note('a')]
+INSERT INTO item (n) VALUES (note('v')) ON CONFLICT DO NOTHING RETURNING n
+BEGIN; UPDATE item SET n = 0 WHERE id = 1; SELECT id FROM item WHERE name = name_of(1); UPDATE item SET n = 1 WHERE name = name_of(1); COMMIT
+CREATE FUNCTION logged() RETURNS log LANGUAGE sql AS $$INSERT INTO log (what) VALUES ('row') RETURNING *$$
+SELECT * FROM logged()
+SELECT (l).* FROM (SELECT logged() l) s
+SELECT l.id, i.id FROM logged() l LEFT JOIN item i ON i.id < 3 ORDER BY 2
 SELECT * FROM log ORDER BY id
 CREATE FUNCTION make() RETURNS void LANGUAGE sql AS 'CREATE TABLE made (k int)'
 SELECT make(); SELECT * FROM made
@@ -144,7 +157,7 @@ SELECT pg_get_indexdef('folded'::regclass), pg_get_expr(adbin, adrelid) FROM pg_
 DROP FUNCTION fold
 -- Catalogs
 COMMENT ON FUNCTION plus(int, int) IS 'adds'; ALTER ROUTINE plus PARALLEL SAFE COST 5; REVOKE ALL ON FUNCTION plus FROM PUBLIC
-SELECT oid::regprocedure, pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace IN ('public'::regnamespace, 's'::regnamespace) AND prosrc <> '' ORDER BY proname
+SELECT oid::regprocedure::text, md5(pg_get_functiondef(oid)) FROM pg_proc WHERE pronamespace IN ('public'::regnamespace, 's'::regnamespace) AND prosrc <> '' ORDER BY proname
 SELECT proname, prokind, provolatile, pronargs, proargmodes, proargnames, proconfig, proacl::text FROM pg_proc WHERE proname IN ('plus', 'names', 'twice', 'inside') ORDER BY 1
 SELECT obj_description('plus'::regproc, 'pg_proc'), pg_get_function_identity_arguments('split(int)'::regprocedure), to_regproc('nothing')
 SELECT routine_name::text, routine_type::text, data_type::text FROM information_schema.routines WHERE routine_schema = 'public' ORDER BY 1

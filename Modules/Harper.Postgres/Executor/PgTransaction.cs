@@ -77,6 +77,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>A write is waiting for a function. It has not locked its rows yet, so they must stay in the buffer.</summary>
     public bool HasUnfinishedWrite { get; set; }
 
+    /// <summary>A SECURITY DEFINER function runs, and a spill would check its caller's buffered writes with the owner's rights.</summary>
+    public bool HasUncheckedCallerWrites { get; set; }
+
     /// <summary>Savepoints are numbered through the whole connection.</summary>
     public long LastSavepoint { get; private set; }
 

@@ -53,6 +53,9 @@ internal sealed class RoutineRunner(PgSession session)
         // Only the trigger's own function sees its transition tables.
         var trigger = _transaction.TriggerState;
         if (call.Trigger is null && trigger.Tables is not []) _transaction.TriggerState = trigger with { Tables = [] };
+        var (pending, hadCallerWrites) = (_transaction.Pending, _transaction.HasUncheckedCallerWrites);
+        var leavesRules = definer is not null && !caller.SuperUser;
+        _transaction.HasUncheckedCallerWrites |= leavesRules && pending.Count > 0;
         var changesStack = Depth % LevelsPerStack == 0;
         try
         {
@@ -68,6 +71,8 @@ internal sealed class RoutineRunner(PgSession session)
         finally
         {
             _frame = outer;
+            _transaction.HasUncheckedCallerWrites = hadCallerWrites;
+            if (leavesRules) _transaction.Define(DefinerWrites.Exempted(pending, _transaction.Pending));
             _transaction.TriggerState = trigger;
             if (definer is not null) Become(caller, before.CurrentUser);
             if (routine.Settings is not []) Restore(routine, before);
@@ -96,6 +101,13 @@ internal sealed class RoutineRunner(PgSession session)
     {
         if (_frame is { HasOtherUser: true } && session.IsUnderRule(table))
             throw PgError.NotServed($"a SECURITY DEFINER function that writes to \"{table.Name}\" under its owner's row-level security");
+    }
+
+    /// <summary>A query does not apply row-level security to the buffered writes of its own transaction.</summary>
+    public void RefuseDefinerRows(PgTable table)
+    {
+        if (_transaction.Pending.DefinerTables.Contains(table.Definition.Name) && session.IsUnderRule(table))
+            throw PgError.NotServed($"reading \"{table.Name}\" under row-level security after a SECURITY DEFINER function wrote to it", "commit first");
     }
 
     /// <summary>Sends a notice once no retry can repeat it. A flood of notices is sent at once.</summary>

@@ -115,6 +115,9 @@ internal sealed class SubSelect : ILateValue
         return new Call(written.At, SubQuery.Name, arguments) { Detail = bound, SqlType = written.SqlType };
     }
 
+    public static bool CallSameFunction(Call one, Call other) =>
+        one.Detail is SubSelect { _function: { } function } && function == (other.Detail as SubSelect)?._function;
+
     public static bool IsNeededFor(Expression expression) => expression.Parts().Any(part => part is Call { Detail: SubSelect { IsForEachRow: true } });
 
     public Formula FormulaOf(Formula[] arguments)

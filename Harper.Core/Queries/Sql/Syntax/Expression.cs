@@ -40,7 +40,8 @@ internal abstract record Expression(int At)
         (Literal one, Literal another) => Likeness.Holds(one.Value, another.Value),
         (Placeholder one, Placeholder another) => one.Slot == another.Slot,
         (Field one, Field another) => one.Slot == another.Slot,
-        (Call one, Call another) => one.Name == another.Name && one.Distinct == another.Distinct && Equals(one.Detail, another.Detail)
+        (Call one, Call another) => one.Name == another.Name && one.Distinct == another.Distinct
+            && (Equals(one.Detail, another.Detail) || Nesting.SubSelect.CallSameFunction(one, another))
             && one.Arguments.Length == another.Arguments.Length
             && one.Arguments.Zip(another.Arguments).All(pair => pair.First.IsSameAs(pair.Second)),
         _ => false,

@@ -36,7 +36,8 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
     /// </summary>
     public static bool IsPossible(PgTable table, PgSession session) =>
         table.Definition is { IsAgreed: true, Declaration: { } declared } && declared.ForeignKeys.All(key => key.IsValid)
-        && PgTableLocking.MayStopWriters(table, session) && session.Transaction.Pending.Intents is null && !session.Transaction.HasUnfinishedWrite
+        && PgTableLocking.MayStopWriters(table, session) && session.Transaction.Pending.Intents is null
+        && session.Transaction is { HasUnfinishedWrite: false, HasUncheckedCallerWrites: false }
         && !session.Transaction.Large.IsAvailable(table.Database, session.Caller);
 
     /// <summary>Whether so many rows more would not fit the commit of a transaction.</summary>

@@ -195,6 +195,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     public void NoteRead(PgTable table)
     {
+        session.Routines.RefuseDefinerRows(table);
         if (!table.IsPopulated) throw PgError.Of("55000", $"materialized view \"{table.Name}\" has not been populated: use REFRESH MATERIALIZED VIEW");
         _transaction.Isolation?.Admit(table);
         if (!_isByKey) _transaction.Isolation?.NoteSearch(table, _spans);

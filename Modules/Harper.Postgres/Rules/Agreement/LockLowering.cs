@@ -93,6 +93,9 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
     {
         var locks = scope.Statement.Context.Locks ?? throw PgError.NotServed($"{_first.Words} in this place", at: _first.At);
         var size = (int)Math.Min(left, Batch - Spare) + Spare;
+
+        // A function in the select list must not run for the spare rows.
+        if (scope.Statement is { NestsStatements: true, VolatileCalls: > 0 } && locking.Wait == LockWait.Skip) size = 1;
         await foreach (var batch in found.ReadAsync().Select(row => row[..found.Columns.Length]).Chunk(size).ConfigureAwait(false))
         {
             foreach (var row in await locks.LockAsync(locking, [.. batch], (int)Math.Min(left, size)).ConfigureAwait(false))

@@ -53,6 +53,9 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <inheritdoc cref="LockRequest.UncheckedTables"/>
     public ImmutableHashSet<string> UncheckedTables { get; init; } = [];
 
+    /// <summary>The tables to which a SECURITY DEFINER function has written rows that the session's user may not be allowed to see.</summary>
+    public ImmutableHashSet<TableName> DefinerTables { get; init; } = [];
+
     /// <summary>The tables with a large load whose foreign keys are left to the leader.</summary>
     public ImmutableHashSet<string> LoadedTables { get; init; } = [];
 

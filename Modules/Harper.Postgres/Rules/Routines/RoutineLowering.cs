@@ -101,6 +101,7 @@ internal sealed class RoutineLowering(PgTerm.Function call, PgScope scope, Overl
         Typed[] arguments = [.. bound.Types.Select(ArgumentFor)];
         var graph = _statement.GraphOf(_routine);
         _statement.NoteRoutine(call.At, _declared);
+        if (scope.Clause == "DEFAULT expressions" && graph.IsSelfContained) RequireExecute(graph);
         if (!CanAwait()) RequireInline(graph);
         else if (!PrefersInline(graph))
             return _statement.AwaitedCall(call.At, bound, arguments, graph, isInCondition: scope.Clause is "WHERE" or "JOIN conditions");
@@ -124,8 +125,15 @@ internal sealed class RoutineLowering(PgTerm.Function call, PgScope scope, Overl
             throw PgError.NotServed($"calling {_routine.Name} in {scope.Clause ?? "this place"}", "it uses tables, sequences or the session", call.At);
         if (NeedsImmutable() && graph.IsChanging)
             throw PgError.NotServed($"calling {_routine.Name} in {scope.Clause}", "it uses the time or random values", call.At);
-        if (!Catalog.Sight.SuperUser && !_declared.MayBeCalledBy(_statement.IsDescribed ? Catalog.Settings.CurrentUser : null))
-            throw PgError.Of("42501", $"permission denied for function {_routine.Name}");
+        RequireExecute(graph);
+    }
+
+    /// <summary>A stored expression is later computed without a user, and a cached statement serves all users of a role.</summary>
+    private void RequireExecute(CallGraph graph)
+    {
+        var user = _statement.IsDescribed ? Catalog.Settings.CurrentUser : null;
+        if (!Catalog.Sight.SuperUser && graph.Reached.FirstOrDefault(one => !one.MayBeCalledBy(user)) is { } denied)
+            throw PgError.Of("42501", $"permission denied for function {denied.Name}");
     }
 
     private Typed ArgumentFor(PgType type, int index)

@@ -1,3 +1,4 @@
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Sql.Postgres;
@@ -10,7 +11,18 @@ internal static class StoredCalls
     {
         var texts = index.Parts.Select(part => part.Expression?.Text).Append(index.Where?.Text);
         var reached = ReachedBy(texts, draft).DistinctBy(routine => routine.Id).ToList();
-        return reached is [] ? index : index with { Routines = [.. reached] };
+        if (reached is []) return index;
+
+        // Entries are reused for an equal text, so an index that is created again over other bodies must have another text.
+        var version = $" /* {StableHash.Of(string.Concat(reached.Select(routine => routine.ToText()))):x} */";
+        return index with
+        {
+            Routines = [.. reached],
+            Parts = [.. index.Parts.Select(part => part with { Expression = Versioned(part.Expression) })],
+            Where = Versioned(index.Where),
+        };
+
+        DeclaredExpression? Versioned(DeclaredExpression? expression) => expression is null ? null : expression with { Text = expression.Text + version };
     }
 
     /// <summary>Adds the functions of an index, and the schemas in which their bodies look for each other.</summary>

@@ -185,6 +185,7 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
 
     private string? FindObstacle(IDatabaseHandle database, Caller caller)
     {
+        if (transaction.HasUncheckedCallerWrites) return "a SECURITY DEFINER function was called after writes of its caller";
         if (transaction.HasUnfinishedWrite) return "the function was called by an INSERT, UPDATE or DELETE";
         if (IntentPolicy.FindObstacle(caller.Rules, database.Engine.Catalog) is { } policy) return policy;
         if (transaction.Pending.Intents is not null) return null;
