@@ -127,7 +127,8 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
             {
                 if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after));
             }
-            if (DeclaredRule.Of(before.NestedTypes) is { Rule: not null, IsOfPeer: false } && TableRule.DeclaredIn(table.Spec.NestedTypes) is null)
+            if (before.Declaration is null && DeclaredRule.Of(before.NestedTypes) is { Rule: not null, IsOfPeer: false }
+                && TableRule.DeclaredIn(table.Spec.NestedTypes) is null)
                 warnings.Add($"this version takes @rows away from {table.Database}.{table.Spec.Name}: every role with rights on the table now has all its "
                     + "rows, unless the role or the schema file of another node has a rule");
         }

@@ -87,6 +87,33 @@ public sealed class RowSecuritySpecs(Kennel kennel) : IClassFixture<Kennel>
             (await third.RunAsync(new { operation = "upsert", table = "task", records = new[] { new { id, owner } } }, "ann")).Status;
     }
 
+    [Theory]
+    [InlineData("cluster")]
+    [InlineData("eventual")]
+    public async Task Enabling_it_should_reach_open_subscriptions_and_connections(string consistency)
+    {
+        var name = "feed_" + consistency;
+        using var admin = await PgProbe.LogInAsync(kennel.Node.Address);
+        await admin.AskAsync($"CREATE TABLE {name} (id int PRIMARY KEY, body text) WITH (export = true, consistency = {consistency})");
+        await admin.AskAsync($"INSERT INTO {name} VALUES (1, 'early')");
+        await AddUserAsync(kennel.Node, name, RightsOn("data", name));
+        var url = $"http://{kennel.Node.Address}:9926/{name}/";
+        using var rest = new HttpClient { DefaultRequestHeaders = { Authorization = TestNode.Basic(name, SecuredNode.Password) } };
+        using var request = new HttpRequestMessage(HttpMethod.Get, url) { Headers = { { "Accept", "text/event-stream" } } };
+        using var response = await rest.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var events = new StreamReader(await response.Content.ReadAsStreamAsync());
+
+        // Repeated reads on one connection take the fast path.
+        for (var turn = 0; turn < 50; turn++) await rest.GetStringAsync(url + "1");
+        await admin.AskAsync($"ALTER TABLE {name} ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON {name} USING (body = 'public')");
+        Assert.Equal(HttpStatusCode.NotFound, (await rest.GetAsync(url + "1")).StatusCode);
+        await admin.AskAsync($"INSERT INTO {name} VALUES (2, 'secret'), (3, 'public')");
+        var received = "";
+        while (!received.Contains("public", StringComparison.Ordinal))
+            received += await events.ReadLineAsync().WaitAsync(Wait.Deadline) ?? throw new EndOfStreamException(received);
+        Assert.DoesNotContain("secret", received, StringComparison.Ordinal);
+    }
+
     private static string RightsOn(string database, string table) => $$"""{"{{database}}": {"tables": {"{{table}}": {{Rights}} } } }""";
 
     private static async Task AddUserAsync(LocalNode node, string name, string permission)

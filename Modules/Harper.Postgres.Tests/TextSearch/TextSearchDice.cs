@@ -5,7 +5,8 @@ internal sealed class TextSearchDice(int seed)
 {
     private static readonly string[] Fragments =
     [
-        .. "a b e E x Cats the com org 1 23 0 é Üb 漢 𝒜 🐕 \u0301 . . . .. - - - _ / / @ : :// + ~ & ; # < > <b> </ <!-- --> ' \" \\ = , ? &amp; &#x1f;".Split(' '),
+        .. "a b e E x Cats the com org 1 23 0 é Üb 漢 𝒜 🐕 \u0301 . . . .. - - - _ / / @ : :// + ~ & ; #".Split(' '),
+        .. "< > <b> </ <!-- --> ' \" \\ = , ? &amp; &#x1f;".Split(' '),
         " ", " ", " ", "\n", "<a ", "<script>", "</script>", "<?xml", "a.com",
     ];
 

@@ -15,6 +15,10 @@ SELECT nick::text FROM person WHERE email = 'ann@X.ORG'::text
 SELECT id FROM post WHERE author BETWEEN 'B' AND 'D' OR author LIKE 'aN%' ORDER BY author DESC, id
 SELECT id, nick::text FROM post LEFT JOIN person ON author = email ORDER BY id
 SELECT id FROM post WHERE author IN (SELECT email FROM person) AND EXISTS (SELECT FROM person WHERE email = author) ORDER BY id
+SELECT id, (SELECT author::text || nick FROM person WHERE email = author), l.* FROM post, LATERAL (SELECT author::text FROM person LIMIT 1) l ORDER BY id
+SELECT id, author::text, email::text FROM post JOIN person ON author = email WHERE email = 'aNN@x.org' AND author::text <> 'ann@x.org'
+SELECT id, n FROM (SELECT id, author, count(*) OVER (PARTITION BY author) n FROM post) p WHERE author LIKE 'aN%' ORDER BY id
+SELECT coalesce(author, 'x')::text, coalesce(author, 'X')::text FROM post ORDER BY id
 SELECT lower(author), count(*) FROM post GROUP BY author ORDER BY 1
 SELECT count(DISTINCT author), lower(min(author)), max(author)::text, pg_typeof(public.max(author))::text, string_agg(author, ',' ORDER BY id) FROM post
 SELECT (SELECT count(*) FROM (SELECT author FROM post UNION SELECT email FROM person) u), (SELECT count(*) FROM (SELECT DISTINCT author FROM post) d), (SELECT count(*) FROM (SELECT author FROM post EXCEPT SELECT email FROM person) e)

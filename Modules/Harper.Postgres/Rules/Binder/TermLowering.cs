@@ -194,6 +194,7 @@ internal sealed class TermLowering(PgScope scope)
     private Typed Like(int at, Typed[] sides)
     {
         var like = _statement.Apply(at, "~~", sides);
+        if (sides[0].Type == PgType.Citext) return like;
         if (like.Value is not Call { Arguments: [Column, Literal { Value: string pattern }, .. var rest] } || rest is not ([] or [Literal { Value: string }]))
             return like;
         var escape = rest is [Literal { Value: string given }] ? given : "\\";

@@ -134,7 +134,8 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     }
 
     private static PgExpression Immutable(PgExpression expression, string place) =>
-        PartsOf(expression.Term).Any(part => part is PgTerm.Function call && (Changing.Contains(call.Name) || TextSearchFunctions.UsesDefaultConfiguration(call)))
+        PartsOf(expression.Term).Any(part => part is PgTerm.Function call
+            && (Changing.Contains(call.Name) || TextSearchFunctions.UsesDefaultConfiguration(call)))
             ? throw PgError.Of("42P17", $"functions in {place} must be marked IMMUTABLE") : expression;
 
     public static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name));

@@ -8,7 +8,7 @@ internal static class CitextFunctions
 {
     public static IEnumerable<PgFunction> All =>
     [
-        .. Pattern("~~"), .. Pattern("!~~"), .. Pattern("~"), .. Pattern("!~"),
+        .. Pattern("~~"), .. Pattern("!~~"), .. Pattern("~"), .. Pattern("!~"), .. Pattern("similar"), .. Pattern("!similar"),
         WithFlag("regexp_match", "text? > _text"), WithFlag("regexp_matches", "text? > _text") with { GivesRows = true },
         WithFlag("regexp_split_to_array", "text? > _text"), WithFlag("regexp_split_to_table", "text? > text") with { GivesRows = true },
         WithFlag("regexp_replace", "text text? > text", flags: 3),

@@ -19,6 +19,7 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
         .. PgPatterns.Test("~", a => Compiled(a, "").IsMatch(a.Text(0))),
         .. PgPatterns.Test("~*", a => Compiled(a, "i").IsMatch(a.Text(0))),
         .. PgPatterns.Test("similar", a => Similar(a).IsMatch(a.Text(0))),
+        .. PgPatterns.Test("similar*", a => Similar(a, "i").IsMatch(a.Text(0))),
         Strict("substring", "text text text > text", a => Similar(a).Substring(a.Text(0), a.Run)),
         Strict("substring", "text text > text", a => Matches(a, "").Select(match => GroupsOf(match)[0]).FirstOrDefault()),
         Strict("regexp_like", "text text text? > bool", a => Compiled(a, NotGlobal(a.Text(2))).IsMatch(a.Text(0))),
@@ -63,10 +64,11 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
     private PgRegex Compiled(PgArguments a, string flags) =>
         a.Run.Compiled((isAscii ? "ascii regex " : "regex ") + flags, a.Text(1), (_, pattern) => RegexTranslator.Translate(pattern, flags, isAscii));
 
-    private SimilarPattern Similar(PgArguments a)
+    private SimilarPattern Similar(PgArguments a, string flags = "")
     {
         var escape = a.Text(2, "\\");
-        return a.Run.Compiled((isAscii ? "ascii similar " : "similar ") + escape, a.Text(1), (_, pattern) => new SimilarPattern(pattern, escape, isAscii));
+        var language = flags + (isAscii ? "ascii similar " : "similar ") + escape;
+        return a.Run.Compiled(language, a.Text(1), (_, pattern) => new SimilarPattern(pattern, escape, isAscii, flags));
     }
 
     /// <param name="start">Counts code points from 1.</param>

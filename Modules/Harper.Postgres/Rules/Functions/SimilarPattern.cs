@@ -9,13 +9,13 @@ internal sealed partial class SimilarPattern
     private readonly PgRegex _whole;
     private readonly PgRegex[] _parts;
 
-    public SimilarPattern(string pattern, string escape, bool isAscii)
+    public SimilarPattern(string pattern, string escape, bool isAscii, string flags)
     {
         var parts = Split(pattern, escape);
         _whole = Anchored(string.Join(")(?:", parts));
         _parts = parts.Count == 1 ? [] : [.. parts.Append("").Take(3).Select(Anchored)];
 
-        PgRegex Anchored(string regex) => RegexTranslator.Translate($"^(?:{regex})$", "", isAscii);
+        PgRegex Anchored(string regex) => RegexTranslator.Translate($"^(?:{regex})$", flags, isAscii);
     }
 
     public bool IsMatch(string text) => _whole.IsMatch(text);

@@ -152,7 +152,8 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         var at = tokens.At;
         if (tokens.Take("not")) return new Operator(at, "not", Above(Level.Not));
         if (tokens[1].Kind == TokenKind.Number && !tokens[2].Is("::") && tokens.Take("-")) return Number(at, "-" + tokens.Take().Value);
-        if (tokens.TakeAny("-", "+", "~", "@", "|/", "||/", "!!") is { } sign) return new Operator(at, sign, Above(sign is "-" or "+" ? Level.Sign : Level.Other));
+        if (tokens.TakeAny("-", "+", "~", "@", "|/", "||/", "!!") is { } sign)
+            return new Operator(at, sign, Above(sign is "-" or "+" ? Level.Sign : Level.Other));
         for (var value = Primary(at); ;)
         {
             if (tokens.Take("::")) value = PgTypeParser.CastOf(value, tokens);
