@@ -10,6 +10,7 @@ using Harper.Core.Sql.Postgres;
 using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
 using Xunit;
+using StatementPart = Harper.Core.Sql.Sharing.StatementPart;
 
 namespace Harper.Tests.Postgres;
 
