@@ -58,7 +58,8 @@ public sealed class ClusterTriggerSpecs(Voters voters) : IClassFixture<Voters>
         {
             for (var turn = 0; turn < 10; turn++) Assert.Equal("INSERT 0 1; ready I", await session.AskAsync(Claim));
         });
-        Assert.Equal("30|30|30|1970", await probe.RowsAsync("SELECT count(*), count(DISTINCT id), (SELECT n FROM total), (SELECT count(*) FROM queue) FROM done"));
+        Assert.Equal(
+            "30|30|30|1970", await probe.RowsAsync("SELECT count(*), count(DISTINCT id), (SELECT n FROM total), (SELECT count(*) FROM queue) FROM done"));
 
         var read = await RowsRead.CounterAsync(voters.Nodes[0], "queue");
         var before = read();

@@ -5,7 +5,6 @@ using Harper.Core.Keys;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
-using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql;

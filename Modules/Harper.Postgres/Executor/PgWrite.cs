@@ -158,7 +158,8 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             : new PgConstraints(session.Parts, plan.Table.Database, context, _sequences, dependencies);
         constraints?.Rows.OnBufferExceeded = () =>
         {
-            if (!_hasAnswered && !lowering.NestsStatements && LargeStatement.IsPossible(_statement, plan, session)) throw new BufferExceededException(plan.Table);
+            if (!_hasAnswered && !lowering.NestsStatements && LargeStatement.IsPossible(_statement, plan, session))
+                throw new BufferExceededException(plan.Table);
         };
         var declared = constraints is null ? null : new DeclaredRecords(plan, constraints, session.Caller);
         var required = isBlind ? null : dependencies?.Locks;

@@ -9,7 +9,6 @@ using Harper.Core.Schema;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Sql.Syntax;
-using Harper.Core.Transactions;
 
 namespace Harper.Actors.Postgres;
 
