@@ -43,8 +43,8 @@ public sealed partial class RuledRoadShapeSpecs
         // It compares the versions of rows, and gives out none.
         "PgIsolation",
 
-        // It only fixes the moment of a view, and reads through the caller's session.
-        "PointSource",
+        // They only fix the moment of a view, and read through the caller's session.
+        "PointSource", "StepwiseWrite",
 
         // It looks only at index entries, to plan a search that goes through the caller's session.
         "TableIndex",
