@@ -1,11 +1,12 @@
 using System.CommandLine;
+using Harper.Bench.Results;
 using Harper.Bench.Rivals;
 using Harper.Bench.Scale;
 using Harper.Bench.Systems;
 
 namespace Harper.Bench.Commands;
 
-/// <summary>Prints what operations cost at one size and at ten times that, on one node and on PostgreSQL.</summary>
+/// <summary>Measures what operations cost at one size and at ten times that, on one node and on PostgreSQL.</summary>
 internal static class ScaleCommand
 {
     private static readonly IScaleScenario[] Scenarios =
@@ -38,27 +39,31 @@ internal static class ScaleCommand
         var ours = settings.Build(Console.WriteLine);
         var folder = Path.Combine(settings.Folder, "scale");
         var chosen = parse.GetValue(Chosen) ?? [];
+        var recorder = Recording.Begin(settings, "scale", $"{size:n0} and {10 * size:n0} rows", [ours, postgres], [], steps: 0);
         Console.WriteLine(ScaleMeter.Header);
         foreach (var scenario in Scenarios.Where(each => chosen.Length == 0 || chosen.Contains(each.Name)))
         {
-            foreach (var rows in (long[])[size, 10 * size])
+            foreach (var (round, rows) in new[] { (1, size), (2, 10 * size) })
             {
-                Run(scenario, rows, folder, () => new HarperTarget(ours, folder));
-                Run(scenario, rows, folder, () => new PostgresTarget(postgres, folder));
+                Run(scenario, rows, folder, () => new HarperTarget(ours, folder), RecorderOf(ours));
+                Run(scenario, rows, folder, () => new PostgresTarget(postgres, folder), RecorderOf(postgres));
+
+                Action<ScaleFigures> RecorderOf(SystemUnderTest system) => figures =>
+                    recorder.Log.Add(new Result(recorder.RunName, Kinds.Scale, scenario.Name, system.Id, round) { Version = system.Version, Scale = figures });
             }
         }
 
-        return 0;
+        return Recording.End(recorder, settings);
     }
 
     /// <summary>Each run has a new server, so that it inherits no memory and no files.</summary>
-    private static void Run(IScaleScenario scenario, long size, string folder, Func<IScaleTarget> start)
+    private static void Run(IScaleScenario scenario, long size, string folder, Func<IScaleTarget> start, Action<ScaleFigures> record)
     {
         try
         {
             using var target = start();
             using var sql = new ScaleConnection(target);
-            scenario.Run(new ScaleMeter(target, sql), sql, size);
+            scenario.Run(new ScaleMeter(target, sql) { Record = record }, sql, size);
         }
         finally
         {

@@ -29,6 +29,7 @@ internal static class BenchmarkReport
         ScriptPart.Write(text, summary);
         LatencyPart.Write(text, summary, plots);
         GrowthPart.Write(text, summary, plots);
+        ScalePart.Write(text, summary);
         GatePart.Write(text, summary);
         ManagedSection.Write(Path.Combine(docs, "benchmarks.md"), "results", text.ToString());
 

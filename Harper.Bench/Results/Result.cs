@@ -37,6 +37,8 @@ internal sealed record Result(string Run, string Kind, string Row, string System
 
     public DelayFigures? Delay { get; init; }
 
+    public ScaleFigures? Scale { get; init; }
+
     public Movement? Movement { get; init; }
 
     public double? Ceiling { get; init; }
@@ -70,6 +72,9 @@ internal sealed record RivalFigures(double PerSecond, double CpuMicroseconds, do
 /// <param name="PerSecond">The rate at which requests were due; null: each came alone.</param>
 internal sealed record DelayFigures(Percentiles Times, double? PerSecond);
 
+/// <summary>What one run of an operation costs, and the longest wait and the failures of another session meanwhile.</summary>
+internal sealed record ScaleFigures(string Operation, double CpuMs, double ElapsedMs, long PeakBytes, double StallMs, int Failures, string? Disk);
+
 /// <summary>The kinds of lines in <c>results.jsonl</c>.</summary>
 internal static class Kinds
 {
@@ -80,6 +85,7 @@ internal static class Kinds
     public const string Latency = "latency";
     public const string Rest = "rest";
     public const string Rival = "rival";
+    public const string Scale = "scale";
     public const string Gate = "gate";
 
     /// <summary>A row that the <c>gate</c> command measured. It compares two builds, so the main table does not show it.</summary>

@@ -40,6 +40,8 @@ internal sealed class ManyTables : IScaleScenario
         });
         meter.Repeat($"pg_dump of one schema, {tables:n0} tables", 2, _ => TableDump.Expect(
             TablesPerSchema, meter.Target, line => line.StartsWith("CREATE TABLE", StringComparison.Ordinal), "--schema-only", "--schema=s0"));
+        meter.Measure($"pg_dump of all {tables:n0} tables", 1, () =>
+            TableDump.Expect(tables, meter.Target, line => line.StartsWith("COPY s", StringComparison.Ordinal)));
 
         void ReadColumns() => sql.Expect(3, "SELECT count(*) FROM pg_attribute WHERE attrelid = 's0.t0'::regclass AND attnum > 0");
     }

@@ -1,4 +1,7 @@
+using System.Diagnostics;
 using Harper.Bench.Measure;
+using Harper.Bench.Report;
+using Harper.Bench.Results;
 
 namespace Harper.Bench.Scale;
 
@@ -6,7 +9,7 @@ namespace Harper.Bench.Scale;
 internal sealed class ScaleMeter
 {
     public const string Header =
-        "| Operation | System | CPU for each | Peak memory | Longest stall of a bystander | Disk |\n|---|---|---|---|---|---|";
+        "| Operation | System | CPU for each | Elapsed | Peak memory | Longest stall of a bystander, ms | Disk |\n|---|---|---|---|---|---|---|";
 
     private const int BystanderPauseMs = 50, MemoryPauseMs = 250;
 
@@ -17,6 +20,8 @@ internal sealed class ScaleMeter
     }
 
     public IScaleTarget Target { get; }
+
+    public Action<ScaleFigures>? Record { get; init; }
 
     /// <summary>Multiplies the pauses between probes, whose own CPU would distort a long measurement.</summary>
     public int PauseFactor { get; init; } = 1;
@@ -37,13 +42,22 @@ internal sealed class ScaleMeter
         var process = Target.ProcessId;
         var peak = 0L;
         var cpuBefore = ProcessUsage.CpuSecondsWithChildren(process);
-        var running = Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var running = Task.Factory.StartNew(Timed, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         var sampling = Task.Run(() => Poll(running, MemoryPauseMs, () => peak = Math.Max(peak, ProcessTree.MemoryBytes(process))));
         Poll(running, BystanderPauseMs, bystander.Write);
         Task.WhenAll(running, sampling).GetAwaiter().GetResult();
         var cpuMs = 1000 * (ProcessUsage.CpuSecondsWithChildren(process) - cpuBefore) / operations;
-        var stall = $"{bystander.LongestWait.TotalMilliseconds:n0} ms" + (bystander.Failures > 0 ? $", {bystander.Failures} failed" : "");
-        Console.WriteLine($"| {name} | {Target.Name} | {cpuMs:n3} ms | {peak >> 20:n0} MiB | {stall} | {disk?.Invoke()} |");
+        var (elapsedMs, stallMs) = (running.Result.TotalMilliseconds / operations, Math.Round(bystander.LongestWait.TotalMilliseconds));
+        var figures = new ScaleFigures(name, Math.Round(cpuMs, 3), Math.Round(elapsedMs, 3), peak, stallMs, bystander.Failures, disk?.Invoke());
+        Record?.Invoke(figures);
+        Console.WriteLine($"| {name} | {Target.Name} | {cpuMs:n3} ms | {elapsedMs:n3} ms | {peak >> 20:n0} MiB | {ScalePart.StallOf(figures)} | {figures.Disk} |");
+
+        TimeSpan Timed()
+        {
+            var watch = Stopwatch.StartNew();
+            work();
+            return watch.Elapsed;
+        }
     }
 
     private void Poll(Task running, int pauseMs, Action probe)
