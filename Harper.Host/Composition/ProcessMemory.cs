@@ -17,8 +17,8 @@ internal static class ProcessMemory
     public static RocksSettings Stores(ConfigValues values)
     {
         var usual = RocksSettings.Default;
-        var cache = Given(ConfigCatalogue.BlockCacheSize);
-        var buffers = Given(ConfigCatalogue.WriteBuffersSize) ?? Plan.CacheOf(usual.WriteBuffersBytes);
+        var cache = Given(ConfigCatalogue.BlockCacheSize, ConfigCatalogue.MinCacheBytes);
+        var buffers = Given(ConfigCatalogue.WriteBuffersSize, ConfigCatalogue.MinCacheBytes) ?? Plan.CacheOf(usual.WriteBuffersBytes);
         return new RocksSettings
         {
             BlockCacheBytes = cache ?? Plan.BlockCacheOf(usual.BlockCacheBytes),
@@ -30,7 +30,7 @@ internal static class ProcessMemory
             Platform = Platform.Current,
         };
 
-        long? Given(ConfigKey key) => values.Get<long?>(key) is > 0 and var value ? value : null;
+        long? Given(ConfigKey key, long least = 1) => values.Get<long?>(key) is { } value && value >= least ? value : null;
     }
 
     private static MemoryPlan Measure(GCMemoryInfo memory) =>

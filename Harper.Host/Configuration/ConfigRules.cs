@@ -26,6 +26,7 @@ internal static class ConfigRules
         DurabilityIsClear(values, errors);
         EngineIsOurs(values, warnings);
         RotationIsMeant(values, warnings);
+        CachesAreUsable(values, warnings);
         NotServedYet(values, warnings);
     }
 
@@ -100,6 +101,15 @@ internal static class ConfigRules
         if (values.IsGiven(ConfigCatalogue.Durability) && values.IsGiven(ConfigCatalogue.WriteAsync)
             && values.Get<string>(ConfigCatalogue.Durability) == "sync" && values.Get<bool?>(ConfigCatalogue.WriteAsync) is true)
             errors.Add("storage.durability is 'sync' and storage.writeAsync is 'true'; allowed is one of the two, or both saying the same");
+    }
+
+    private static void CachesAreUsable(ConfigValues values, List<string> warnings)
+    {
+        foreach (var key in (ConfigKey[])[ConfigCatalogue.BlockCacheSize, ConfigCatalogue.WriteBuffersSize])
+        {
+            if (values.Get<long?>(key) is > 0 and < ConfigCatalogue.MinCacheBytes and var bytes)
+                warnings.Add($"{key.Path} is {bytes} bytes, so the default is used instead; give at least 1M, with its unit");
+        }
     }
 
     private static void EngineIsOurs(ConfigValues values, List<string> warnings)

@@ -299,6 +299,8 @@ public static class ConfigCatalogue
     public static readonly ConfigKey Engine = Add(new("storage.engine", Choice) { Default = "rocksdb", Choices = ["rocksdb", "lmdb"], Says = "RocksDB, whatever stands here" });
     public static readonly ConfigKey BackupPath = Add(new("storage.backupPath", ConfigKind.Path) { Default = RootMark + "/backup", Says = "Where backups go, and the previous configuration file before a change" });
 
+    internal const long MinCacheBytes = 1 << 20;
+
     internal static readonly ConfigKey BlockCacheSize = Add(new("storage.rocks.blockCacheSize", Size)
     {
         Says = "The read cache of all databases. Unset or 0: 32 MiB plus an eighth of the memory above 1 GiB, which an idle node gives back",

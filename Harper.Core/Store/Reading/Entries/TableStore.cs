@@ -50,6 +50,14 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
         return expired;
     }
 
+    public long BytesOfIndexes(Func<DeclaredIndex, bool> isCounted)
+    {
+        var single = Table.Attributes.Where(one => one is { Indexed: true, IsPrimaryKey: false } && isCounted(DeclaredIndex.Of([one.Name])));
+        return single.Select(attribute => StoreKeys.Attribute(Table.Id, attribute.Id))
+            .Concat(Table.Indexes.Where(isCounted).Select(index => StoreKeys.Attribute(DeclaredIndex.SpaceOf(Table.Id), index.Id)))
+            .Sum(prefix => Store.ApproximateBytes(Family.Index, prefix, StoreKeys.After(prefix)));
+    }
+
     public bool HasExpiringRecords()
     {
         var prefix = StoreKeys.Attribute(Table.Id, StoreKeys.ExpiryAttribute);

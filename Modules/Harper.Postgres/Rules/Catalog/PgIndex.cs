@@ -43,9 +43,11 @@ internal sealed class PgIndex(PgTable table, IndexDeclaration declared) : PgRela
         (type.Element is not null ? "array" : type.Category == 'E' ? "enum" : type == PgType.Varchar ? "text" : type.Name) + "_ops";
 
     /// <summary>An index over several columns takes two builds, because its first column is indexed alone too.</summary>
-    public bool IsServedBy(IndexBuild build)
+    public bool IsServedBy(IndexBuild build) => build.IndexIn(table.Definition) is { } built && IsServedBy(built);
+
+    public bool IsServedBy(DeclaredIndex built)
     {
-        if (build.IndexIn(table.Definition) is not { IsOfWords: false } built) return false;
+        if (built.IsOfWords) return false;
         if (TypedIndex.Is(built)) return TypedIndex.For(table.Definition.Declaration!, declared)?.Recipe == built.Recipe;
         return RowLookup.IsOfDigests(built)
             ? new RowLookup(table.Definition.Declaration!, declared.Parts).Recipe == built.Recipe

@@ -78,6 +78,10 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
         IsReadable && Host.Scope.View(database).LayersOf(definition) is [_, ..] layers
             ? layers.Sum(layer => layer.Store.ApproximateBytes(layer.AllRows.Family, layer.AllRows.From, layer.AllRows.To)) : null;
 
+    /// <summary>The same for the entries of some indexes. A primary key that orders the rows has no entries.</summary>
+    public long? BytesOfIndexes(Func<DeclaredIndex, bool> isCounted) =>
+        IsReadable && Host.Scope.View(database).LayersOf(definition) is [_, ..] layers ? layers.Sum(layer => layer.BytesOfIndexes(isCounted)) : null;
+
     /// <summary>Those of the statement's snapshot, up to the last that may have changed this table; null: other nodes hold records too.</summary>
     public long? Commits => Store is { } store ? Math.Min(store.Commits, store.State.ChangedIn) : null;
 

@@ -122,6 +122,10 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
         if (written.OperatorClass is { } operators
             && (!operators.EndsWith("_ops", StringComparison.Ordinal) || operators.Contains("trgm", StringComparison.Ordinal)))
             throw PgError.NotServed($"the operator class {SqlText.Short(operators)}", at: written.Value.At);
+
+        // Release 0.3.0 accepted such names, so its dumps may contain them.
+        if (written.OperatorClass is { } unknown && !OperatorClasses.IsKnown(unknown))
+            draft.Notices.Add(("01000", $"operator class \"{SqlText.Short(unknown)}\" does not exist: the index uses the default class of its type"));
         var part = written.Value.Term is PgTerm.Named named ? new IndexPart(ColumnsOf([named.Path[^1]], "")[0]) : new(null, terms.Indexed(written.Value));
         if (written.Collated is { } collated) terms.CheckCollation(collated);
         return part with { IsDescending = written.IsDescending, AreNullsFirst = written.AreNullsFirst, OperatorClass = written.OperatorClass };
