@@ -64,6 +64,11 @@ internal sealed class RocksCursor(RocksSnapshot snapshot, Family family) : IStor
         Fast.SetBounds(from, to);
     }
 
+    public void CacheEmptyBounds()
+    {
+        if (UsesEmptyRanges && _to is not null) AddEmptyRange(_from, _to);
+    }
+
     public void Seek(ReadOnlySpan<byte> key)
     {
         _origin.Clear().Bytes(key.SequenceCompareTo(_from) < 0 ? _from : key);

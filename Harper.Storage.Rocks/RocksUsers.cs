@@ -16,6 +16,7 @@ internal sealed class RocksUsers
 
     public void Enter()
     {
+        PerfCounters.DisableOnce();
         while (true)
         {
             lock (_gate)

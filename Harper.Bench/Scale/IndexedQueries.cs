@@ -3,7 +3,7 @@ namespace Harper.Bench.Scale;
 /// <summary>Queries that need a partial, an expression, a mixed-direction or a GIN index.</summary>
 internal sealed class IndexedQueries : IScaleScenario
 {
-    private const int MaxRuns = 5000;
+    private const int MaxRuns = 2000;
 
     private static readonly string[] Indexes =
     [
@@ -19,10 +19,9 @@ internal sealed class IndexedQueries : IScaleScenario
         sql.Execute("CREATE TYPE plan AS ENUM ('free', 'enterprise')");
         sql.Execute("CREATE TABLE person (id bigint PRIMARY KEY, email text, meta jsonb, tags text[], balance numeric, token bytea, "
             + "plan plan, team int, score bigint, waiting boolean)");
-        sql.Insert("person", 0, size, id => $$"""
-            'P{{id}}@example.com', '{"ref": "r{{id}}", "kind": "person"}', '{all,t{{id}}}', {{id}}.25, '\x{{id:x16}}',
-            '{{(id == half ? "enterprise" : "free")}}', {{id % 10}}, {{id}}, {{id >= half}}
-            """);
+        sql.Copy("person", Enumerable.Sequence(0, size - 1, 1L).Select(id => string.Join(
+            '\t', id, $"P{id}@example.com", $$"""{"ref": "r{{id}}", "kind": "person"}""", $"{{all,t{id}}}", $"{id}.25", $@"\\x{id:x16}",
+            id == half ? "enterprise" : "free", id % 10, id, id >= half) + '\n'));
         meter.Measure($"build an expression, partial or GIN index, {size:n0} rows", Indexes.Length, () =>
             Array.ForEach(Indexes, index => sql.Execute($"CREATE INDEX CONCURRENTLY ON person {index}")));
         meter.Target.Maintain();

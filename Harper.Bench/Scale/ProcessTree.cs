@@ -15,9 +15,8 @@ internal static class ProcessTree
     public static long ReadBytes(int process) => Sum(process, "io", "rchar:");
 
     private static long Sum(int process, string file, string field) =>
-        Directory.EnumerateDirectories("/proc")
-            .Select(folder => int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var id) ? id : 0)
-            .Where(id => id == process || (id > 0 && Read(id, "status", "PPid:") == process))
+        File.ReadAllText($"/proc/{process}/task/{process}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(child => int.Parse(child, CultureInfo.InvariantCulture)).Append(process)
             .Sum(id => Read(id, file, field));
 
     private static long Read(int process, string file, string field)

@@ -46,6 +46,9 @@ internal sealed class ScaleMeter
         var sampling = Task.Run(() => Poll(running, MemoryPauseMs, () => peak = Math.Max(peak, ProcessTree.MemoryBytes(process))));
         Poll(running, BystanderPauseMs, bystander.Write);
         Task.WhenAll(running, sampling).GetAwaiter().GetResult();
+
+        // A PostgreSQL backend that is just exiting would be counted neither as a child nor in its parent.
+        Thread.Sleep(BystanderPauseMs);
         var cpuMs = 1000 * (ProcessUsage.CpuSecondsWithChildren(process) - cpuBefore) / operations;
         var (elapsedMs, stallMs) = (running.Result.TotalMilliseconds / operations, Math.Round(bystander.LongestWait.TotalMilliseconds));
         var figures = new ScaleFigures(name, Math.Round(cpuMs, 3), Math.Round(elapsedMs, 3), peak, stallMs, bystander.Failures, disk?.Invoke());

@@ -22,6 +22,14 @@ public sealed class ConfigurationSpecs : IDisposable
     }
 
     [Fact]
+    public void A_cache_of_a_few_bytes_should_get_a_warning_and_the_default_size()
+    {
+        var report = Load("storage:\n  rocks:\n    blockCacheSize: 64\n");
+        Assert.Contains(report.Warnings, warning => warning.Contains("blockCacheSize is 64 bytes", StringComparison.Ordinal));
+        Assert.True(Harper.Host.Composition.ProcessMemory.Stores(report.Config!.Values!).BlockCacheBytes > ConfigCatalogue.MinCacheBytes);
+    }
+
+    [Fact]
     public void Failover_should_be_read_as_v5_spells_it() => Assert.False(Read("replication:\n  failover: false\n").Replication.FailOver);
 
     [Fact]

@@ -165,6 +165,11 @@ public interface IStoreCursor : IDisposable
     {
     }
 
+    /// <summary>Says that a seek has found no key within the bounds, and that many readers will ask the same (ADR 42).</summary>
+    internal void CacheEmptyBounds()
+    {
+    }
+
     /// <summary>Moves to the first key at or after the given one.</summary>
     void Seek(ReadOnlySpan<byte> key);
 

@@ -108,6 +108,35 @@ public sealed class TypedIndexSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task Only_an_unknown_operator_class_should_get_a_warning()
+    {
+        using var probe = await FilledAsync("classes");
+        await probe.AskAsync("CREATE INDEX ON classes (name varchar_pattern_ops, n int4_ops); CREATE INDEX ON classes USING gin (doc jsonb_path_ops)");
+        Assert.Empty(probe.Notices);
+        await probe.AskAsync("CREATE INDEX ON classes (name txet_ops)");
+        Assert.Contains("\"txet_ops\" does not exist", string.Concat(probe.Notices), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_total_size_of_a_table_should_include_its_indexes()
+    {
+        using var probe = await FilledAsync("sized", "(repeat(md5(name), 4))");
+        await RunAsync(probe, "INSERT INTO sized SELECT i, i, 'N' || i FROM generate_series(300, 1999) i");
+        Assert.Equal("t", await probe.RowsAsync("SELECT pg_relation_size('typed_sized0') > 0 AND pg_indexes_size('sized') > 0 "
+            + "AND pg_total_relation_size('sized') > pg_table_size('sized') AND pg_relation_size('sized_pkey') = 0"));
+    }
+
+    [Fact]
+    public async Task An_index_should_find_its_first_row_without_a_key_after_queries_found_none()
+    {
+        using var probe = await FilledAsync("unkeyed", "(lower(name))");
+        const string Last = "SELECT id FROM unkeyed WHERE lower(name) > 'n' ORDER BY lower(name) DESC LIMIT 1";
+        await AssertIndexedAsync(probe, Last, "99");
+        await RunAsync(probe, "UPDATE unkeyed SET name = repeat('Z', 5000) WHERE id = 7");
+        Assert.Equal("7", await probe.RowsAsync(Last));
+    }
+
+    [Fact]
     public async Task A_snapshot_from_before_an_index_should_not_use_it()
     {
         using var probe = await FilledAsync("early");

@@ -80,7 +80,7 @@ internal static class DeclaredIndexes
 
         // Records with a list, a long text or the like have one entry with an empty value, and may match any condition.
         var odd = new Stretch(index.Name, [.. start, 0, 0], [.. start, 0, 1], 1) { IsPoint = true };
-        var hasOdd = sizes?.IsEmpty(odd) == false;
+        var hasOdd = sizes?.HasUnkeyed(odd) == true;
         var source = new KeySource([.. used], [.. hasOdd ? stretches.Append(odd) : stretches], []);
         var isOneRun = !hasOdd && source.Stretches.Length == 1;
         return new Matched(index, source, equal, isOneRun ? prefixes[0] : null, bounds is not null, [.. proven]);

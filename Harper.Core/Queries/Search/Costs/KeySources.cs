@@ -159,7 +159,7 @@ internal sealed class KeySources
     };
 
     private KeySource Of(SearchCondition condition, IndexSpans spans) =>
-        new([condition], spans.Unkeyed is { } unkeyed && !_sizes.IsEmpty(unkeyed) ? spans.Ranges.Add(unkeyed) : spans.Ranges, []);
+        new([condition], spans.Unkeyed is { } unkeyed && _sizes.HasUnkeyed(unkeyed) ? spans.Ranges.Add(unkeyed) : spans.Ranges, []);
 
     private KeySource? Of(SearchCondition.Comparison comparison, AttributeDefinition attribute)
     {

@@ -46,6 +46,14 @@ internal sealed class StretchSizes(TableStore store) : IDisposable
     public bool IsEmpty(Stretch stretch) =>
         _sizes.TryGetValue(stretch, out var known) && known.Probed == int.MaxValue ? known.Size == 0 : SeekFindsNothing(stretch);
 
+    /// <summary>Tests the range for an index's entries without a key. Every plan asks, and it is nearly always empty, so the store caches that.</summary>
+    public bool HasUnkeyed(Stretch unkeyed)
+    {
+        if (!SeekFindsNothing(unkeyed)) return true;
+        _cursors.Of(unkeyed).CacheEmptyBounds();
+        return false;
+    }
+
     public void Dispose() => _cursors.Dispose();
 
     private bool SeekFindsNothing(Stretch stretch)

@@ -113,7 +113,7 @@ internal sealed class IndexOrdering
     private bool IsComplete(IndexMatch match) => !match.Spans.Ranges.IsEmpty && Array.TrueForAll(_layers, layer =>
     {
         using var sizes = new StretchSizes(layer);
-        return match.Spans.In(layer.Table) is { Unkeyed: { } unkeyed } && sizes.IsEmpty(unkeyed);
+        return match.Spans.In(layer.Table) is { Unkeyed: { } unkeyed } && !sizes.HasUnkeyed(unkeyed);
     });
 
     private int PlaceOf(TableIndex index, OrderTerm term) =>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Harper.Core.Residency;
-using Harper.Core.Values;
 
 namespace Harper.Core.Schema;
 
@@ -156,19 +155,5 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
             Life = new TableLife(Name, Key, (int)StableHash.Of(columns) | 1),
             Columns = HasMissingValues ? [.. Columns.Select(column => column with { MissingValue = null })] : Columns,
         };
-    }
-
-    /// <summary>A row of an earlier declaration as one of this. Columns go by their numbers, and values stay as they are.</summary>
-    public RecordBuilder Carried(in EncodedRecord row, TableDeclaration earlier, ShapeCache shapes)
-    {
-        var carried = new RecordBuilder(shapes);
-        if (Key == HiddenKey && RecordReader.TryFind(row, HiddenKey, out var key)) carried.Set(HiddenKey, key);
-        foreach (var column in Columns)
-        {
-            var source = earlier.Columns.FirstOrDefault(one => one.Number == column.Number);
-            if (source is not null && RecordReader.TryFind(row, source.Name, out var value)) carried.Set(column.Name, value);
-        }
-
-        return carried;
     }
 }

@@ -5,7 +5,6 @@ using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
-using Harper.Core.Values;
 
 namespace Harper.Actors.Postgres;
 
@@ -67,11 +66,12 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
         _transaction.Isolation?.Admit(table);
         var schema = catalog.SchemaOf(database.Value);
         _transaction.Define(ReplicaRole.NoteWrite(session, _transaction.Settings, _transaction.Pending, table, schema, isLoad: true));
-        var (declared, shapes) = (table.Definition.Declaration!, new ShapeCache());
+        var declared = table.Definition.Declaration!;
+        var columns = new ColumnMapping(declared, declared);
         _target = new Target(database, schema, declared, _transaction.BeginStage(database, declared, session.Caller));
         await foreach (var (row, expiresAt) in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
         {
-            await _target.Stage.AddAsync(declared.Carried(row, declared, shapes).Build(), expiresAt).ConfigureAwait(false);
+            await _target.Stage.AddAsync(columns.Copy(row).Build(), expiresAt).ConfigureAwait(false);
             host.Session.RenewDeadline();
         }
     }

@@ -62,11 +62,13 @@ internal static class PgCatalogFunctions
         Strict("[]", "name int4 > char", a => a.Whole(1) >= 0 && a.Whole(1) < a.Text(0).Length ? a.Text(0).Substring((int)a.Whole(1), 1) : ""),
         Rows("pg_options_to_table", "_text > option_name:text option_value:text", a =>
             a.List(0).OfType<string>().Select(option => option.Split('=', 2)).Select(pair => new object?[] { pair[0], pair.ElementAtOrDefault(1) })),
-        Strict("pg_table_size pg_relation_size pg_total_relation_size", "regclass > int8", a => (RelationOf(a, 0) as PgTable)?.Bytes),
+        Strict("pg_table_size pg_relation_size", "regclass > int8", a => SizeOf(RelationOf(a, 0))),
+        Strict("pg_indexes_size", "regclass > int8", a => SizeOfIndexes(RelationOf(a, 0))),
+        Strict("pg_total_relation_size", "regclass > int8", a => SizeOf(RelationOf(a, 0)) + SizeOfIndexes(RelationOf(a, 0))),
         Strict("pg_stat_get_numscans", "oid > int8", _ => null), // The scans of an index are not counted.
         Strict("pg_relation_size", "regclass text > int8", _ => throw PgError.NotServed("the size of a fork", "leave out the second argument")),
         Strict("pg_database_size", "any > int8", a =>
-            a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Home.Database)).Sum(table => table.Bytes)),
+            a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Home.Database)).Sum(table => table.Bytes + SizeOfIndexes(table))),
         Strict("pg_size_pretty", "numeric > text", a => Pretty(a.Exact(0).ToDouble())),
 
         // A node has no partitions or rules, so there is nothing to describe.
@@ -91,6 +93,11 @@ internal static class PgCatalogFunctions
             ? $"CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {a.Context.Catalog.NameOf(view, isShort: true)} DO INSTEAD {query}" : null),
         Strict("pg_get_serial_sequence", "text text > text", a => SerialOf(RelationOf(a, 0), a.Text(1), a.Context.Catalog)),
     ];
+
+    private static long? SizeOf(PgRelation? relation) =>
+        relation is PgIndex index ? index.Table.BytesOfIndexes(index.IsServedBy) : (relation as PgTable)?.Bytes;
+
+    private static long? SizeOfIndexes(PgRelation? relation) => relation is PgTable table ? table.BytesOfIndexes(_ => true) : relation is null ? null : 0;
 
     private static string? SerialOf(PgRelation? table, string column, PgCatalog catalog)
     {

@@ -7,7 +7,7 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="stored">The table as the transaction had it before the statement.</param>
 internal sealed class RewrittenRows(SchemaDraft draft, TableChange change, PgTable stored)
 {
-    private readonly ShapeCache _shapes = new();
+    private readonly ColumnMapping _columns = new(change.Before!, change.After);
     private readonly TableDeclaration _table = change.After;
 
     private readonly List<(ColumnDeclaration Column, ColumnFill Fill)> _fills =
@@ -58,7 +58,7 @@ internal sealed class RewrittenRows(SchemaDraft draft, TableChange change, PgTab
     /// <param name="computed">A value for each of the fills.</param>
     private EncodedRecord Rewritten(EncodedRecord row, long earlier, object?[] computed)
     {
-        var record = _table.Carried(row, change.Before!, _shapes);
+        var record = _columns.Copy(row);
         foreach (var (place, (column, fill)) in _fills.Index())
         {
             record.Set(column.Name, SqlCodec.Encode(fill switch
