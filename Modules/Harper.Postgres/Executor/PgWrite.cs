@@ -37,6 +37,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         and { UsesSequences: false, LocksRows: false };
 
     private BoundStatement? _bound;
+    private CopiedRows? _copiedRows;
     private bool _hasAnswered, _callsRoutines;
 
     public Caller Caller => session.Caller;
@@ -179,7 +180,9 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         }
         catch (OperationError broken) when (broken.Violation is { Kind: not ViolationKind.Other })
         {
-            throw Violations.Described(broken, context);
+            // The rows of other tables are read ahead in batches, so their line is not known.
+            var line = declared is { IsByCluster: true } ? _copiedRows?.Line : null;
+            throw Violations.Described(line is null ? broken : CopiedRows.AtLine(broken, line.Value), context);
         }
         finally
         {
@@ -241,7 +244,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private IAsyncEnumerable<object?[]> NewRows(WriteLowering plan, List<PgColumn> columns, PgLowering lowering)
     {
         if (_statement is PgStatement.CopyIn copy)
-            return new CopiedRows(new CopyPiece(copied), copy.Format, plan.Table, columns, lowering.Context).Read().ToAsyncEnumerable();
+            return (_copiedRows = new CopiedRows(new CopyPiece(copied), copy.Format, plan.Table, columns, lowering.Context)).Read().ToAsyncEnumerable();
         var (rows, bytes) = (lowering.Rows(plan.NewRows!), 0L);
         return !_mayBecomeLoad || _callsRoutines || !PgLoad.IsPossible(plan.Table, session) ? rows : rows.Select((row, count) =>
             PgLoad.IsNeeded(plan.Table, lowering.Context.Pending, count, bytes += SqlValue.Size(row)) ? throw new PgLoad.NeededException(plan.Table) : row);

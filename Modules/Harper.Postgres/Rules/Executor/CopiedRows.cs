@@ -19,7 +19,13 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
     private int _at;
     private bool? _endsWithReturn;
 
+    /// <summary>The line of the row that the reader has in hand; null before the first row and after the last.</summary>
+    public int? Line { get; private set; }
+
     private ReadOnlySpan<byte> Rest => piece.Data.Span[_at..];
+
+    public static OperationError AtLine(OperationError error, long line) =>
+        new(400, $"{error.Message} (COPY, line {line})") { Sql = (PgError.StateOf(error), null), Violation = error.Violation };
 
     public IEnumerable<object?[]> Read()
     {
@@ -27,7 +33,13 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
         if (line == 1 && format.IsBinary && !Take(CopyFormat.Signature.Length).SequenceEqual(CopyFormat.Signature))
             throw Malformed("COPY file signature not recognized");
         if (line == 1 && format.HasHeader) (_, line) = (Fields(), 2);
-        while (Rest is not ([] or [0xFF, 0xFF] or [(byte)'\\', (byte)'.'] or [(byte)'\\', (byte)'.', 10 or 13, ..])) yield return Row(line++);
+        while (Rest is not ([] or [0xFF, 0xFF] or [(byte)'\\', (byte)'.'] or [(byte)'\\', (byte)'.', 10 or 13, ..]))
+        {
+            var row = Row(line);
+            Line = line++;
+            yield return row;
+            Line = null;
+        }
     }
 
     private static OperationError Malformed(string reason) => PgError.Of("22P04", reason);
@@ -54,9 +66,9 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
                 if (row[place] is null && columns[place].IsRequired) throw NullIn(row, columns[place]);
             return row;
         }
-        catch (OperationError error) when (error.Sql is { State: var state })
+        catch (OperationError error) when (error.Sql is not null)
         {
-            throw new OperationError(400, $"{error.Message} (COPY, line {line})") { Sql = (state, null), Violation = error.Violation };
+            throw AtLine(error, line);
         }
     }
 

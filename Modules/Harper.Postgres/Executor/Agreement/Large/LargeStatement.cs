@@ -4,6 +4,7 @@ using Harper.Core;
 using Harper.Core.Agreement;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Postgres;
 using Harper.Core.Schema;
 using Harper.Core.Sql;
@@ -189,16 +190,24 @@ internal sealed class LargeStatement
     {
         var (table, declared) = (latest.Table(Name), new DeclaredRecords(plan, latest.Constraints, _session.Caller));
         var (changes, policy) = (new List<RowChange>(rows.Count), latest.PolicyOf(Name));
-        for (var bytes = 0L; changes.Count < rows.Count && bytes < 2 * WriteIntents.BatchBytes;)
+        var at = 0;
+        try
         {
-            var write = declared.Inserted(rows[changes.Count]);
-            changes.Add(new RowChange(table, write.Key, null, policy?.Fill(table, write.Value, latest.Judge) ?? write.Value));
-            policy?.Check(changes[^1]);
-            bytes += WriteIntents.SizeOf(write.Value);
-        }
+            for (var bytes = 0L; at < rows.Count && bytes < 2 * WriteIntents.BatchBytes; at++)
+            {
+                var write = declared.Inserted(rows[at]);
+                changes.Add(new RowChange(table, write.Key, null, policy?.Fill(table, write.Value, latest.Judge) ?? write.Value));
+                policy?.Check(changes[^1]);
+                bytes += WriteIntents.SizeOf(write.Value);
+            }
 
-        if (table.PrimaryKey != TableDeclaration.HiddenKey) latest.RefuseTakenKeys(table, changes);
-        return changes;
+            at = table.PrimaryKey == TableDeclaration.HiddenKey ? -1 : latest.IndexOfTakenKey(table, changes);
+            return at < 0 ? changes : throw latest.Constraints.KeyTaken(table, changes[at].Key);
+        }
+        catch (OperationError broken) when (broken.Violation is not null && _statement is PgStatement.CopyIn copy)
+        {
+            throw CopiedRows.AtLine(broken, _count + at + (copy.Format.HasHeader ? 2 : 1));
+        }
     }
 
     private async Task<RowBatch> InsertAsync(LatestRows latest, List<object?[]> rows)

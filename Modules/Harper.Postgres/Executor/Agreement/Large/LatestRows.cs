@@ -86,13 +86,18 @@ internal sealed class LatestRows : IDisposable
     /// <summary>Fails if a new row has the key of another new row, or of an existing one.</summary>
     public void RefuseTakenKeys(TableDefinition table, List<RowChange> inserts)
     {
-        if (inserts is []) return;
+        if (IndexOfTakenKey(table, inserts) is >= 0 and var taken) throw Constraints.KeyTaken(table, inserts[taken].Key);
+    }
+
+    /// <summary>The first such row, or -1.</summary>
+    public int IndexOfTakenKey(TableDefinition table, List<RowChange> inserts)
+    {
+        if (inserts is []) return -1;
         var isAscending = true;
         for (var next = 1; isAscending && next < inserts.Count; next++) isAscending = inserts[next - 1].Key.CompareTo(inserts[next].Key) < 0;
-        if (isAscending && IsUnused(table, inserts[0].Key, inserts[^1].Key)) return;
+        if (isAscending && IsUnused(table, inserts[0].Key, inserts[^1].Key)) return -1;
         var keys = new HashSet<RecordKey>(inserts.Count);
-        foreach (var insert in inserts)
-            if (!keys.Add(insert.Key) || _view.TryRead(table, insert.Key, out _)) throw Constraints.KeyTaken(table, insert.Key);
+        return inserts.FindIndex(insert => !keys.Add(insert.Key) || _view.TryRead(table, insert.Key, out _));
     }
 
     /// <summary>The net effect of buffered writes on rows, given their last forms.</summary>
