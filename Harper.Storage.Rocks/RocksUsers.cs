@@ -16,7 +16,6 @@ internal sealed class RocksUsers
 
     public void Enter()
     {
-        PerfCounters.DisableOnce();
         while (true)
         {
             lock (_gate)

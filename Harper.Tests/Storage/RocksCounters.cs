@@ -17,7 +17,6 @@ internal static class RocksCounters
 
     private static long Count(Action work, string counters)
     {
-        Harper.Storage.Rocks.PerfCounters.DisableOnce();
         var context = Native.Instance.rocksdb_perfcontext_create();
         Native.Instance.rocksdb_set_perf_level(CountsOnly);
         try
