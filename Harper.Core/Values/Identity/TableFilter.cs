@@ -31,7 +31,8 @@ public sealed record TableFilter(bool ByDefault, ImmutableHashSet<TableName> Tab
     public bool Includes(TableFilter other) => And(other) == other;
 
     /// <summary>A stage passes with its table. Declarations travel wherever a table does, and the receiver judges each by its subject.</summary>
-    public bool Allows(TableName table) => !Schema.HiddenTables.Has(table) ? ByDefault != Tables.Contains(table)
+    public bool Allows(TableName table) => Tables.IsEmpty ? ByDefault
+        : !Schema.HiddenTables.Has(table) ? ByDefault != Tables.Contains(table)
         : Schema.HiddenTables.IsStage(table.Value) ? Allows(Schema.HiddenTables.TargetOf(table))
         : !IsNone;
 
