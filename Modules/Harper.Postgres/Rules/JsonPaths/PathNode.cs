@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A parsed SQL/JSON path.</summary>
-internal sealed record SqlJsonPath(PathNode Root, bool IsStrict);
+internal sealed record SqlJsonPath(PathNode Root, bool IsLax);
 
 /// <summary>An expression of an SQL/JSON path. It gives a sequence of items.</summary>
 internal abstract record PathNode

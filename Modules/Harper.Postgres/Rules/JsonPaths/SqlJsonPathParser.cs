@@ -26,9 +26,9 @@ internal sealed partial class SqlJsonPathParser
         var parser = new SqlJsonPathParser(text);
         if (parser._tokens.Count == 0) throw PgError.BadText(PgType.JsonPath, text);
         if (parser._tokens.Count > MaxTokens) throw PgError.TooComplex($"a JSON path has at most {MaxTokens} tokens");
-        var isStrict = !parser.Take("lax") && parser.Take("strict");
+        var isLax = parser.Take("lax") || !parser.Take("strict");
         var root = parser.Binary();
-        return parser._tokens.Count == 0 ? new SqlJsonPath(root, isStrict) : throw parser.Unexpected();
+        return parser._tokens.Count == 0 ? new SqlJsonPath(root, isLax) : throw parser.Unexpected();
     }
 
     private static bool IsWord(string token) => token is [var first, ..] && (char.IsAsciiLetter(first) || first is '_' or > '\x7F');

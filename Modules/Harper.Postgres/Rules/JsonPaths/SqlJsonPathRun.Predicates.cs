@@ -10,7 +10,7 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed partial class SqlJsonPathRun
 {
     /// <summary>Strict mode reads all items, so that it meets every error.</summary>
-    public bool Exists(IEnumerable<JsonElement> items) => path.IsStrict ? items.Aggregate(false, (_, _) => true) : items.Any();
+    public bool Exists(IEnumerable<JsonElement> items) => path.IsLax ? items.Any() : items.Aggregate(false, (_, _) => true);
 
     private static bool? Compare(PathNode.Predicate test, JsonElement left, JsonElement right)
     {
@@ -66,7 +66,7 @@ internal sealed partial class SqlJsonPathRun
             {
                 run.Host.CheckDeadline();
                 var holds = Compare(test, left, right);
-                if (holds is null && path.IsStrict) return null;
+                if (holds is null && !path.IsLax) return null;
                 result |= holds;
             }
         }

@@ -12,7 +12,7 @@ internal sealed partial class SqlJsonPathRun(SqlJsonPath path, JsonElement docum
 
     private int _lastObjectId;
 
-    public IEnumerable<JsonElement> Items => Evaluate(path.Root, new Scope(document, Last: 0, IgnoresStructure: !path.IsStrict));
+    public IEnumerable<JsonElement> Items => Evaluate(path.Root, new Scope(document, Last: 0, IgnoresStructure: path.IsLax));
 
     private static JsonElement Json(PgNumeric number) => PgJson.Parse(number.ToString());
 
@@ -79,7 +79,7 @@ internal sealed partial class SqlJsonPathRun(SqlJsonPath path, JsonElement docum
         : given.TryGetProperty(name, out var value) ? value : throw PgError.Of("42704", $"could not find jsonpath variable \"{name}\"");
 
     private IEnumerable<JsonElement> Unwrapped(PathNode node, Scope scope) =>
-        Evaluate(node, scope).SelectMany(item => item.ValueKind == JsonValueKind.Array && !path.IsStrict ? ChildrenOf(item) : [item]);
+        Evaluate(node, scope).SelectMany(item => item.ValueKind == JsonValueKind.Array && path.IsLax ? ChildrenOf(item) : [item]);
 
     private IEnumerable<JsonElement> Follow(PathNode.Accessor step, Scope outer)
     {
@@ -90,7 +90,7 @@ internal sealed partial class SqlJsonPathRun(SqlJsonPath path, JsonElement docum
             PathNode.Member member => MembersOf(item, member.Name, scope),
             PathNode.Descendants levels => Descend(item, levels, 0),
             PathNode.Filter filter => Test(filter.Condition, scope with { Current = item }) == true ? [item] : [],
-            PathNode.Elements or PathNode.Method { Name: "size" } when path.IsStrict && item.ValueKind != JsonValueKind.Array =>
+            PathNode.Elements or PathNode.Method { Name: "size" } when !path.IsLax && item.ValueKind != JsonValueKind.Array =>
                 scope.Mismatch("22039", "jsonpath array accessor can only be applied to an array"),
             PathNode.Elements elements => ElementsOf(item, elements, scope),
             PathNode.Method { Name: "size" } => [Json(PgNumeric.Of(item.ValueKind == JsonValueKind.Array ? item.GetArrayLength() : 1))],
