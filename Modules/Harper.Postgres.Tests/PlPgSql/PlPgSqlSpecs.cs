@@ -41,6 +41,7 @@ public sealed partial class PlPgSqlSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("BEGIN SET LOCAL app.q = 'DO $q$ BEGIN EXECUTE current_setting(''app.q''); END $q$'; EXECUTE current_setting('app.q'); END", "54001")]
     [InlineData("BEGIN CREATE FUNCTION deep() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN deep(); END'; PERFORM deep(); END", "54001")]
     [InlineData("BEGIN PERFORM FROM dog TABLESAMPLE system (1); EXCEPTION WHEN others THEN NULL; END", "0A000")]
+    [InlineData("BEGIN SET LOCAL plpgsql.extra_errors = 'all'; DO 'BEGIN END'; END", "0A000")]
     public async Task A_block_that_exceeds_a_limit_should_fail_and_leave_the_session_usable(string body, string state)
     {
         using var probe = await PgProbe.LogInAsync(kennel.Node.Address);

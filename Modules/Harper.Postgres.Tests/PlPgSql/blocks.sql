@@ -83,6 +83,8 @@ DO $$ #variable_conflict use_column DECLARE k int := 2; n int; BEGIN DELETE FROM
   GET DIAGNOSTICS n = ROW_COUNT; RAISE INFO '% %', k, n; END $$
 DO $$ DECLARE k int := 3; BEGIN FOR i IN 1..3 LOOP CREATE TEMP TABLE scratch AS SELECT k * i AS n; SELECT n INTO k FROM scratch; DROP TABLE scratch;
   END LOOP; RAISE INFO '%', k; END $$
+CREATE TEMP TABLE scratch (n int); DO $$ DECLARE r scratch%ROWTYPE; BEGIN r.n := 1; INSERT INTO scratch VALUES (r.*); END $$; DROP TABLE scratch
+DO $$ DECLARE m int[] := '{{1,2},{3,4}}'; s int[]; BEGIN m[2][1] := 9; FOREACH s SLICE 1 IN ARRAY m LOOP RAISE INFO '%', s; END LOOP; END $$
 CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TYPE mood AS ENUM ('sad', 'fine'); CREATE TYPE state AS (m mood, p positive)
 DO $$ DECLARE m mood := 'sad'; p positive := 1; s state := (m, p); BEGIN s.m := 'fine'; RAISE INFO '% % %', s, m < s.m, pg_typeof(p); s.p := p - 1; END $$
 TABLE item ORDER BY id

@@ -45,6 +45,7 @@ internal sealed class PlPgSqlLanguage : IRoutineLanguage
 
     public async ValueTask<object?> RunAsync(RoutineCall call, PgSession? session)
     {
+        RefuseSettings(call.Context.Settings);
         var routine = PlRoutine.Of(call.Declaration);
         using var host = session is null ? null : new SessionPlHost(session, call);
         using var interpreter = new PlInterpreter(routine, call, (IPlHost?)host ?? new SelfContainedPlHost(call.Context));
@@ -57,5 +58,13 @@ internal sealed class PlPgSqlLanguage : IRoutineLanguage
         {
             session?.PlPgSql.Calls.Pop();
         }
+    }
+
+    /// <summary>Sessions share a parsed body, so their settings cannot change what it means.</summary>
+    private static void RefuseSettings(PgSettings settings)
+    {
+        if (settings.Find("plpgsql.extra_errors") is not (null or "" or "none")) throw PgError.NotServed("plpgsql.extra_errors", "reset it");
+        if (settings.Find("plpgsql.variable_conflict") is not (null or "" or "error"))
+            throw PgError.NotServed("the setting plpgsql.variable_conflict", "reset it, and write #variable_conflict in the function");
     }
 }

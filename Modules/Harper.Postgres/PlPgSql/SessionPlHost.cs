@@ -126,8 +126,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     private PgContext Open()
     {
         _schemaVersion = session.Parts.Statements.SchemaVersion();
-        _host = SqlHost.Of(call.Declaration.Name, null, session.Parts.Data, session.Caller, session.Parts.Sql);
-        _host.Session.PendingSchema = _transaction.Pending.Schema;
+        _host = TransactionHosts.Open(session.Parts, session.Caller, call.Declaration.Name, _transaction.Pending);
         _host.Begin(call.Cancellation);
         return _transaction.ContextOf(_host);
     }
@@ -135,7 +134,8 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     private void Refresh()
     {
         var isCurrent = _context is not null && ReferenceEquals(_context.Settings, _transaction.Settings) && _context.Began == _transaction.Began
-            && ReferenceEquals(_context.Pending.Schema?.Changes, _transaction.Pending.Schema?.Changes);
+            && ReferenceEquals(_context.Pending.Schema?.Changes, _transaction.Pending.Schema?.Changes)
+            && ReferenceEquals(_context.Pending.Temporary?.Overlay, _transaction.Pending.Temporary?.Overlay);
         if (!isCurrent || _schemaVersion != session.Parts.Statements.SchemaVersion()) Dispose();
     }
 
