@@ -108,6 +108,18 @@ public sealed partial class UserTypeSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("error 42501; ready I", await clerk.AskAsync("CREATE DOMAIN own AS int"));
     }
 
+    [Theory]
+    [InlineData("r a")]
+    [InlineData("ARRAY[r] a")]
+    [InlineData("r a, r b")]
+    public async Task A_loop_should_not_grow_a_row_type_without_limit(string fields)
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        var loop = $"FOR i IN 1..1000 LOOP SELECT {fields} INTO r WHERE false; END LOOP";
+        Assert.Equal("error 54000; ready I", await probe.AskAsync($"DO 'DECLARE r record; BEGIN SELECT 1 a INTO r; {loop}; END'"));
+        Assert.Contains("a row type", probe.Complaint);
+    }
+
     private static async Task<string> AskAsync(PgProbe probe, string sql)
     {
         var answer = await probe.AskAsync(sql);

@@ -10,6 +10,8 @@ internal sealed class PgType
 {
     public const string KeyFunctionName = "key";
 
+    private const int MaxDepth = 200, MaxNestedFields = 100_000;
+
     private static readonly Dictionary<string, PgType> ByName = [];
     private static readonly Dictionary<long, PgType> ByOid = [];
 
@@ -63,6 +65,7 @@ internal sealed class PgType
         family is TypeFamily.Enum or TypeFamily.Composite ? null : Find(TypeDescriptors.Of(family).Entry.Oid) ?? Add(family));
 
     private readonly string _title;
+    private readonly long _depth, _nestedFields;
 
     private PgType(int oid, string name, string? title, short length, char category, PgForm form) =>
         (Oid, Name, _title, Length, Category, Form) = (oid, name, title ?? name, length, category, form);
@@ -103,7 +106,19 @@ internal sealed class PgType
 
     public PgType Array => ArrayOrNone ?? throw PgError.NotServed($"an array of {this}");
 
-    public (string Name, PgType Type)[] Fields { get; private init; } = [];
+    public (string Name, PgType Type)[] Fields
+    {
+        get;
+        private init
+        {
+            // A loop can nest a record within itself, and much code walks a type recursively.
+            foreach (var part in value.Select(one => one.Type.Element ?? one.Type))
+                (_depth, _nestedFields) = (Math.Max(_depth, part._depth + 1), _nestedFields + part._nestedFields + 1);
+            if (_depth > MaxDepth || _nestedFields > MaxNestedFields)
+                throw PgError.Of("54000", $"a row type can be nested at most {MaxDepth} deep, with at most {MaxNestedFields} fields in all");
+            field = value;
+        }
+    } = [];
 
     /// <summary>The same type for a column, without modifiers. Null for an array, and for a type that only expressions have.</summary>
     public ColumnType? Column { get; private init; }
