@@ -155,6 +155,8 @@ SELECT * FROM v
 INSERT INTO log (what) SELECT name_of FROM v RETURNING what
 SELECT pg_get_indexdef('folded'::regclass), pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 't'::regclass ORDER BY adnum
 DROP FUNCTION fold
+CREATE TEMP TABLE scratch (n int); CREATE FUNCTION jot() RETURNS int LANGUAGE sql AS 'INSERT INTO scratch VALUES (1) RETURNING n'
+INSERT INTO scratch VALUES (jot()), (jot()); INSERT INTO item (n) VALUES (jot()); SELECT count(*) FROM scratch
 -- Catalogs
 COMMENT ON FUNCTION plus(int, int) IS 'adds'; ALTER ROUTINE plus PARALLEL SAFE COST 5; REVOKE ALL ON FUNCTION plus FROM PUBLIC
 SELECT oid::regprocedure::text, md5(pg_get_functiondef(oid)) FROM pg_proc WHERE pronamespace IN ('public'::regnamespace, 's'::regnamespace) AND prosrc <> '' ORDER BY proname

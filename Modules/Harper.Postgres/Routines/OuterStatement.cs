@@ -53,7 +53,7 @@ internal sealed class OuterStatement(PgSession session, CancellationToken cancel
         if (Writes is not null) _transaction.Define(Writes.Pending);
 
         // A statement without tables has not opened its snapshot yet, and a later stable call must not see what happens during this one.
-        if (session.Parts.Data.Databases.Find(new DatabaseName(routine.Database)) is { } database) _ = context.Host.Scope.ViewWithHiddenRows(database.Name);
+        if (session.Parts.Data.Databases.Find(new DatabaseName(routine.Database)) is { } database) _ = context.Host.Scope.View(database.Name);
         var wasUnfinished = _transaction.HasUnfinishedWrite;
         _transaction.HasUnfinishedWrite |= Writes is not null;
         try

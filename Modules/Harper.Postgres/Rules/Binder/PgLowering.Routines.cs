@@ -53,9 +53,12 @@ internal sealed partial class PgLowering
         var call = new Call(at, signature, Array.ConvertAll(arguments, argument => argument.Value)) { Detail = detail };
         return new Typed(call, routine.Result.Base).CollatedAs(arguments);
 
-        ValueTask<object?> CallAsync(object?[] values) => context.Locks?.CallAsync(routine, [.. values], context)
-            ?? (graph.IsSelfContained && routine.Declaration.MayBeCalledBy(null) ? new(context.Settings.Languages.CallInline(routine, values, context))
-                : throw PgError.NotServed($"calling {routine.Declaration.Name} in this place", at: at));
+        ValueTask<object?> CallAsync(object?[] values)
+        {
+            if (context.Locks is { } locks) return locks.CallAsync(routine, [.. values], context);
+            return graph.IsSelfContained && routine.Declaration.MayBeCalledBy(null) ? new(context.Settings.Languages.CallInline(routine, values, context))
+                : throw PgError.NotServed($"calling {routine.Declaration.Name} in this place", at: at);
+        }
     }
 
     private static string NameOf(BoundRoutine routine) => $"routine {routine.Database} {routine.Declaration.Id}";

@@ -40,7 +40,7 @@ internal sealed class RoutineLowering(PgTerm.Function call, PgScope scope, Overl
             [] when !call.IsProcedure && RoutineLookup.IsBuiltIn(call.Name) => isPlain ? null
                 : throw PgError.NotServed(call.IsVariadic ? "VARIADIC" : "a named argument", $"pass those of {call.Name} one by one, in order", call.At),
             [] => throw Error("42883", $"{kind} ", "does not exist"),
-            [var only] when only.Routine.Declared.IsProcedure != call.IsProcedure =>
+            [var only] when only.Routine!.Declared.IsProcedure != call.IsProcedure =>
                 throw Error("42809", "", call.IsProcedure ? "is not a procedure" : "is a procedure"),
             [_] when AggregateLowering.Takes(call) => throw Error("42809", "", "is not an aggregate or window function"),
             [var only] => new RoutineLowering(call, scope, only, arguments),

@@ -42,7 +42,8 @@ internal static class RoutineTables
         var byId = catalog.Routines.Values.ToLookup(one => (one.Home.Database, one.Declared.Id));
         if (byId.Count == 0) return [];
         var calls =
-            from one in catalog.Objects.Concat(catalog.Routines.Values)
+            from listed in catalog.Objects.Concat(catalog.Routines.Values)
+            let one = listed is PgTable { IsMaterializedView: true } table ? MaterializedViews.ViewOf(table, catalog)! : listed
             from called in CalledBy(one).Distinct().SelectMany(id => byId[(one.Home.Database, id)])
             let kind = one switch { PgView => Dependencies.Rules, PgRoutine => ClassOid, _ => Dependencies.ClassOf(one) }
             select Row(kind, one.Oid, 0, ClassOid, called.Oid, 0, "n");
