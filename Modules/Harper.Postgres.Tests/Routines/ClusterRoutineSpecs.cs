@@ -103,6 +103,7 @@ public sealed class ClusterRoutineSpecs(Voters voters) : IClassFixture<Voters>
         const string query = "SELECT id FROM event WHERE moment(at) < '2020-01-01'";
         Assert.Equal("1000", await two.RowsAsync(query));
         Assert.Contains("by_moment", await two.AskAsync("EXPLAIN " + query));
+        Assert.Contains("0A000", await one.AskAsync("ALTER FUNCTION util.parse RENAME TO former"));
         Assert.Contains("2BP01", await one.AskAsync("DROP FUNCTION util.parse"));
         Assert.Contains("0A000", await one.AskAsync("CREATE OR REPLACE FUNCTION util.parse(v text) RETURNS timestamp IMMUTABLE RETURN v::date"));
         Assert.Contains("0A000", await one.AskAsync("CREATE FUNCTION few() RETURNS bool RETURN EXISTS (TABLE event); ALTER TABLE event ADD CHECK (few())"));
@@ -133,10 +134,14 @@ public sealed class ClusterRoutineSpecs(Voters voters) : IClassFixture<Voters>
         await DeniedAsync(builder, "CREATE FUNCTION via() RETURNS int IMMUTABLE RETURN pin(); CREATE TABLE leak (n int CHECK (n > via()))");
 
         await RunAsync(admin, "ALTER FUNCTION enter SECURITY DEFINER; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO ann");
+        await RunAsync(ann, "CREATE TEMP TABLE secret (who text)");
         Assert.Equal("admin1ann|7|ann", await ann.RowsAsync("SELECT enter(1), pin(), current_user"));
         Assert.Equal("admin1ann", await admin.RowsAsync("SELECT who FROM secret"));
-        await DeniedAsync(ann, "DO 'BEGIN PERFORM enter(0); EXCEPTION WHEN division_by_zero THEN PERFORM who FROM secret; END'");
+        await DeniedAsync(ann, "DO 'BEGIN PERFORM enter(0); EXCEPTION WHEN division_by_zero THEN PERFORM who FROM public.secret; END'");
         await DeniedAsync(builder, "CREATE FUNCTION mine() RETURNS int SECURITY DEFINER RETURN 1; ALTER FUNCTION mine OWNER TO admin");
+        await RunAsync(admin, "CREATE DATABASE elsewhere");
+        using var elsewhere = await LogInToAsync(voters.Nodes[0].Address, "elsewhere");
+        Assert.Contains("error 0A000", await elsewhere.AskAsync("SELECT data.enter(1)"));
         await RunAsync(admin, "ALTER FUNCTION enter OWNER TO nobody");
         await DeniedAsync(ann, "SELECT enter(1)");
 

@@ -39,6 +39,7 @@ internal sealed class RoutineLanguages : IRoutineLanguages
 
     public object? CallInline(BoundRoutine routine, object?[] arguments, PgContext context)
     {
+        routine.RequireOwnDatabase(context.Settings);
         if (routine.IsSkippedFor(arguments)) return null;
         if (context.InlineDepth == MaxInlineDepth)
             throw PgError.Of("54001", $"stack depth limit exceeded: calls can be nested {MaxInlineDepth} deep in this place");

@@ -43,6 +43,7 @@ internal sealed class RoutineRunner(PgSession session)
     {
         var (routine, outer, caller, before) = (call.Declaration, _frame, session.Caller, _transaction.Settings);
         call.Cancellation.ThrowIfCancellationRequested();
+        call.Routine.RequireOwnDatabase(before);
         if (call.Trigger is null) RequireExecute(routine, caller);
         if (call.Routine.IsSkippedFor(call.Arguments)) return null;
         if (Depth >= MaxDepth) throw PgError.Of("54001", $"stack depth limit exceeded: calls can be nested {MaxDepth} deep");
@@ -147,7 +148,7 @@ internal sealed class RoutineRunner(PgSession session)
     private void Become(Caller caller, string user)
     {
         session.Caller = caller;
-        _transaction.Set(settings => settings with { CurrentUser = user }, isLocal: true);
+        _transaction.Set(settings => settings.AsUser(user), isLocal: true);
     }
 
     private void Restore(RoutineDeclaration routine, PgSettings before)

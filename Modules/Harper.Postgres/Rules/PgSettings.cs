@@ -203,6 +203,12 @@ internal sealed record PgSettings(string User, string Database)
         };
     }
 
+    public PgSettings AsUser(string user)
+    {
+        var next = this with { CurrentUser = user };
+        return next with { BindingKey = next.NewBindingKey() };
+    }
+
     public static OperationError ReplicaRoleDenied() => PgError.Of("42501", $"permission denied to set parameter \"{ReplicationRole}\"");
 
     /// <summary>A new parameter counts as one that affects binding, unless it is listed here.</summary>
@@ -227,8 +233,10 @@ internal sealed record PgSettings(string User, string Database)
 
     private string NewBindingKey()
     {
-        var values = Changed.Where(one => AffectsBinding(one.Key)).Select(one => $"{one.Key}={one.Value}").Order(StringComparer.Ordinal);
-        var user = this["search_path"].Contains(PgCatalog.UserSchema, StringComparison.OrdinalIgnoreCase) ? User : "";
+        IEnumerable<string> values = Changed.Where(one => AffectsBinding(one.Key))
+            .Select(one => $"{one.Key}={one.Value}").Order(StringComparer.Ordinal);
+        var user = this["search_path"].Contains(PgCatalog.UserSchema, StringComparison.OrdinalIgnoreCase) ? CurrentUser : "";
+        if (CurrentUser != User) values = values.Append("definer");
         return string.Join('\0', values.Append(user));
     }
 

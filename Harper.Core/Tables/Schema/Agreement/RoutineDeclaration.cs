@@ -32,7 +32,8 @@ internal sealed record RoutineDeclaration(string Name, string Id) : Declaration(
 
     public RoutineVolatility Volatility { get; init; }
 
-    public bool IsStrict { get; init; }
+    /// <summary>It is STRICT.</summary>
+    public bool SkipsNulls { get; init; }
 
     public bool IsSecurityDefiner { get; init; }
 

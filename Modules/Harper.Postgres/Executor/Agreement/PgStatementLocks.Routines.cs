@@ -23,21 +23,13 @@ internal sealed partial class PgStatementLocks
     }
 
     /// <summary>Another node may just have replaced a routine, and a stable one reads any table in this statement's snapshot.</summary>
-    private async Task CatchUpForRoutinesAsync()
+    private Task CatchUpForRoutinesAsync()
     {
-        var settings = _transaction.Settings;
-        var own = new DatabaseName(settings.Database);
-        if (CaughtUp == own || !_locks.AreInUse || _transaction.Isolation is not null || settings.ReadsLocally) return;
-        foreach (var database in session.Parts.Data.Databases.All)
-        {
-            if (!database.Engine.Catalog.Schema.HasExtendedFeatures || !IsNamed(database.Name.Value)) continue;
-            if (!_locks.Leases.CoverAll(database.Name)) await _locks.CatchUpAsync(database.Name, cancellation).ConfigureAwait(false);
-            if (database.Name == own) CaughtUp = own;
-        }
-
-        if (CaughtUp != own) await _locks.TryCatchUpAsync(own, cancellation).ConfigureAwait(false);
-
-        bool IsNamed(string database) => database == own.Value || settings.Path.Contains(database)
-            || statement.Calls.Exists(call => call.Path is [.., var schema, _] && schema.Value == database);
+        var database = new DatabaseName(_transaction.Settings.Database);
+        if (CaughtUp == database || !_locks.AreInUse || _transaction.Isolation is not null || _transaction.Settings.ReadsLocally)
+            return Task.CompletedTask;
+        if (SchemaOf(database)?.HasExtendedFeatures != true) return _locks.TryCatchUpAsync(database, cancellation);
+        CaughtUp = database;
+        return _locks.Leases.CoverAll(database) ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
     }
 }

@@ -53,7 +53,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
             .Union([Own, Standard]);
 
     public IEnumerable<PgHome> Path => settings.Path
-        .Select(name => SchemaOf(new PgName(name == UserSchema && InnerOf(settings.User) is not null ? settings.User : name))).OfType<PgHome>();
+        .Select(name => SchemaOf(new PgName(name == UserSchema && InnerOf(settings.CurrentUser) is not null ? settings.CurrentUser : name)))
+        .OfType<PgHome>();
 
     /// <summary>The schema that the name <c>public</c> means.</summary>
     public string Public => SchemaOf(new PgName(PublicName))!.Value.Database;
@@ -289,7 +290,10 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private IEnumerable<PgHome> SearchPath(bool forCreation)
     {
         var temporary = new PgHome(settings.Database, TemporaryObjects.Prefix);
-        return forCreation || !HasTemporary || Path.Contains(temporary) ? Path : Path.Prepend(temporary);
+        if (forCreation || !HasTemporary || Path.Contains(temporary)) return Path;
+
+        // Any user can create a temporary table, which must not hide a table from a SECURITY DEFINER function.
+        return settings.CurrentUser == settings.User ? Path.Prepend(temporary) : Path.Append(temporary);
     }
 
     private string ShownName(string schema) => PgNames.Quoted(ListedName(schema));

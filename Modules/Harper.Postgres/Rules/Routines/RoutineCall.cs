@@ -9,10 +9,17 @@ namespace Harper.Core.Sql.Postgres;
 /// </param>
 internal sealed record BoundRoutine(string Database, RoutineDeclaration Declaration, PgType[] Types, PgType Result)
 {
+    /// <summary>A body resolves its names in the database of the session, where they could mean the objects of another user.</summary>
+    public void RequireOwnDatabase(PgSettings settings)
+    {
+        if (settings.Database != Database)
+            throw PgError.NotServed($"calling {Declaration.Name} from another database", $"connect to \"{Database}\"");
+    }
+
     /// <summary>A strict function returns null, or no rows, for a null argument.</summary>
     public bool IsSkippedFor(object?[] arguments)
     {
-        for (var index = 0; Declaration.IsStrict && index < arguments.Length; index++)
+        for (var index = 0; Declaration.SkipsNulls && index < arguments.Length; index++)
             if (arguments[index] is null && Declaration.Parameters[index].IsInput) return true;
         return false;
     }

@@ -109,6 +109,8 @@ internal sealed class RoutineEdits(SchemaDraft draft, RoutineDefinition statemen
             throw PgError.Of("42723", $"function \"{draft.Short(routine.Name)}\" already exists with same argument types");
         if (routine is { IsSecurityDefiner: true, Owner: "" })
             routine = routine with { Owner = draft.User ?? throw PgError.NotServed("SECURITY DEFINER without an owner", "log in as a stored user") };
+        if (old?.Name != routine.Name) StoredCalls.CheckNameIsUnused(draft, routine.Name);
+        if (old is not null && old.Name != routine.Name) StoredCalls.CheckNameIsUnused(draft, old.Name);
         if (old is not null) StoredCalls.CheckChange(draft, old, routine);
         draft.Put(routine);
     }

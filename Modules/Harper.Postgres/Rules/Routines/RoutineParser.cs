@@ -82,7 +82,7 @@ internal sealed class RoutineParser(PgTokens tokens, PgTermParser terms)
         if (tokens.TakeAny("immutable", "stable", "volatile") is { } word)
             return Once("volatility", Enum.Parse<RoutineVolatility>(word, ignoreCase: true), (one, value) => one with { Volatility = value });
         var isStrict = tokens.Take("strict") || tokens.Take("returns", "null", "on", "null", "input");
-        if (isStrict || tokens.Take("called", "on", "null", "input")) return Once("strict", isStrict, (one, value) => one with { IsStrict = value });
+        if (isStrict || tokens.Take("called", "on", "null", "input")) return Once("strict", isStrict, (one, value) => one with { SkipsNulls = value });
         if (tokens.Take("security") || tokens.Take("external", "security"))
             return Once("security", tokens.Take("definer") || tokens.Before("invoker", false), (one, value) => one with { IsSecurityDefiner = value });
         if (tokens.IsAny("not", "leakproof"))

@@ -81,7 +81,7 @@ internal sealed class RoutinePrinter(PgRoutine routine, PgContext context)
     {
         if (_declared.Volatility != RoutineVolatility.Volatile) yield return _declared.Volatility.ToString().ToUpperInvariant();
         if (_declared.Parallel != "unsafe") yield return $"PARALLEL {_declared.Parallel.ToUpperInvariant()}";
-        if (_declared.IsStrict) yield return "STRICT";
+        if (_declared.SkipsNulls) yield return "STRICT";
         if (_declared.IsSecurityDefiner) yield return "SECURITY DEFINER";
         if (_declared.IsLeakproof) yield return "LEAKPROOF";
         if (_declared.Cost is { } cost and not RoutineTables.DefaultCost) yield return $"COST {cost.ToString(CultureInfo.InvariantCulture)}";

@@ -23,7 +23,7 @@ internal static class RoutineSignatures
     {
         if (routine.Language is not ("sql" or "plpgsql")) throw PgError.NotServed($"the language {routine.Language}", "use sql or plpgsql");
         if (routine is { HasStandardBody: true, Language: not "sql" }) throw Invalid("inline SQL function body only valid for language SQL");
-        if (routine is { IsProcedure: true } and not { IsStrict: false, Volatility: RoutineVolatility.Volatile, Cost: null, Parallel: "unsafe" })
+        if (routine is { IsProcedure: true } and not { SkipsNulls: false, Volatility: RoutineVolatility.Volatile, Cost: null, Parallel: "unsafe" })
             throw Invalid("invalid attribute in procedure definition");
         if (routine is { ReturnsSet: false, Rows: not null }) throw PgError.BadArgument("ROWS is not applicable when function does not return a set");
         if (routine is { ReturnsTrigger: true, Language: "sql" }) throw Invalid("SQL functions cannot return type trigger");

@@ -96,7 +96,7 @@ internal static class RoutineTables
             routine.Oid, routine.Name, PgCatalog.OidOf(routine.Schema), OidOfUser(owner, catalog), declared.Language == "sql" ? SqlOid : PlPgSqlOid,
             declared.Cost ?? DefaultCost, declared.ReturnsSet ? declared.Rows ?? DefaultRows : 0,
             variadic is null ? 0 : OidOf(RoutineTypes.ElementOf(variadic.Type)),
-            declared.Kind[..1], declared.IsSecurityDefiner, declared.IsLeakproof, declared.IsStrict, declared.ReturnsSet,
+            declared.Kind[..1], declared.IsSecurityDefiner, declared.IsLeakproof, declared.SkipsNulls, declared.ReturnsSet,
             LetterOf(declared.Volatility), declared.Parallel[..1], declared.Inputs.Count(), defaults.Count, OidOf(declared.Result),
             declared.Inputs.Select(one => OidOf(one.Type)),
             hasModes ? parameters.Select(one => OidOf(one.Type)) : null,
@@ -128,7 +128,7 @@ internal static class RoutineTables
             database, routine.Schema, $"{routine.Name}_{routine.Oid}", database, routine.Schema, routine.Name, declared.Kind.ToUpperInvariant(),
             result is null ? null : DataTypeOf(result), result?.Name, declared.Language == "sql" ? "SQL" : "EXTERNAL",
             declared.HasStandardBody ? "" : declared.Body, declared.Language.ToUpperInvariant(),
-            declared.Volatility == RoutineVolatility.Immutable ? "YES" : "NO", declared.IsProcedure ? null : declared.IsStrict ? "YES" : "NO",
+            declared.Volatility == RoutineVolatility.Immutable ? "YES" : "NO", declared.IsProcedure ? null : declared.SkipsNulls ? "YES" : "NO",
             declared.IsSecurityDefiner ? "DEFINER" : "INVOKER",
         ];
     }

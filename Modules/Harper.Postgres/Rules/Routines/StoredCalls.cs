@@ -50,6 +50,23 @@ internal static class StoredCalls
         }
     }
 
+    /// <summary>A body calls other functions by name, so a rename or a new overload could change what an index should contain.</summary>
+    public static void CheckNameIsUnused(SchemaDraft draft, string name)
+    {
+        var callers =
+            from routine in draft.Schema.Routines
+            from table in draft.Schema.UsersOfRoutine(routine.Id).OfType<TableDeclaration>()
+            from index in table.Indexes
+            where !routine.HasStandardBody && index.Routines?.Any(one => one.Id == routine.Id) == true
+            from statement in draft.Catalog.Settings.Languages.StatementsOf(routine) ?? []
+            where statement.Calls.Exists(call => call.Path is { } path && MayMean(path))
+            select index.Name;
+        if (callers.FirstOrDefault() is { } first)
+            throw PgError.NotServed($"renaming or overloading {name} while index \"{first}\" calls it", "drop the index, and create it again afterwards");
+
+        bool MayMean(PgName[] path) => draft.Catalog.SchemasOf(path).Any(home => home.Stored(path[^1]).Value == name);
+    }
+
     private static IEnumerable<RoutineDeclaration> ReachedBy(IEnumerable<string?> texts, SchemaDraft draft) =>
         texts.SelectMany(RoutineReferences.IdsIn).SelectMany(id => GraphOf(draft.Schema.Routine(id) ?? throw SchemaDraft.TwoDatabases(), draft).Reached);
 
@@ -57,6 +74,6 @@ internal static class StoredCalls
         new(RoutineLookup.Of(draft.Catalog, draft.Database, routine), draft.Catalog);
 
     private static bool HasSameResults(RoutineDeclaration one, RoutineDeclaration other) =>
-        (one.Language, one.IsStrict, one.Volatility) == (other.Language, other.IsStrict, other.Volatility)
+        (one.Language, one.SkipsNulls, one.Volatility) == (other.Language, other.SkipsNulls, other.Volatility)
         && one.Settings.SequenceEqual(other.Settings) && one.Parameters.SequenceEqual(other.Parameters) && one.Body.Trim() == other.Body.Trim();
 }
