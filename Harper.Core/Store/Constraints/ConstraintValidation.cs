@@ -7,6 +7,8 @@ namespace Harper.Core.Constraints;
 /// <summary>Judges the rows that a table has by the constraints that it gains.</summary>
 internal sealed class ConstraintValidation(ConstraintJudge judge)
 {
+    private const int MaxKnownParents = 10_000, MaxKnownParentBytes = 64;
+
     private readonly RowSpace _rows = judge.Rows;
 
     /// <summary>Tables whose foreign keys are not validated, because their rows were written without those checks.</summary>
@@ -90,7 +92,18 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
         var name = (reference.Child.Name.Value, reference.Key.Name);
         if (UncheckedTables.Contains(reference.Child.Name.Value) || ValidKeys.Contains(name)) return;
         var scan = _rows.ScanOf(reference.Child, $"parents {reference.Key.Name}", reference.Parent);
-        foreach (var (_, row) in _rows.All(reference.Child, scan)) judge.CheckParent(reference, row);
+
+        // Many children share a parent, and looking it up costs several times as much as reading them.
+        HashSet<RecordKey> known = [];
+        foreach (var (_, row) in _rows.All(reference.Child, scan))
+        {
+            var value = reference.Key.Columns is [var column] ? StoredValues.In(row, column) : default;
+            if (known.Contains(new RecordKey(value))) continue;
+            judge.CheckParent(reference, row);
+            if (known.Count == MaxKnownParents) known.Clear();
+            if (value.Length is > 0 and <= MaxKnownParentBytes) known.Add(new RecordKey(value.ToArray()));
+        }
+
         ValidKeys.Add(name);
     }
 }

@@ -17,6 +17,9 @@ internal static class IndexBuilding
     /// <summary>Work is measured in bytes of entries. A slice covers about 1,000 small rows, and the declaring commit ten times as many.</summary>
     public const int SliceCost = 200_000, InlineCost = 2_000_000, InlineRows = 10_000;
 
+    /// <summary>Evaluating expressions takes several times as long for each row, and other writes wait for the slice.</summary>
+    private const int ComputedSliceCost = SliceCost / 3;
+
     /// <summary>What reading a row costs in that measure.</summary>
     private const int RowCost = 100, RowBytesPerCost = 8;
 
@@ -31,8 +34,12 @@ internal static class IndexBuilding
     public static void Build(CommitGroup group, TableState table, DeclaredIndex index) =>
         Begin(group, table, new IndexBuild(index.Id, isDeclared: true), index, surveyor: null);
 
-    public static void FillSlice(DatabaseState state, TableState table, IndexBuild build) =>
-        Fill(state, table, build, build.IndexIn(table.Definition)!, SliceCost);
+    public static void FillSlice(DatabaseState state, TableState table, IndexBuild build)
+    {
+        var index = build.IndexIn(table.Definition)!;
+        var isComputed = index.IsInternal && !TypedIndex.HoldsNulls(index);
+        Fill(state, table, build, index, isComputed ? ComputedSliceCost : SliceCost);
+    }
 
     /// <summary>Completes a backfill at once, for a request that needs the index and cannot wait outside the writer.</summary>
     public static void Complete(DatabaseState state, TableState table, AttributeDefinition attribute)
