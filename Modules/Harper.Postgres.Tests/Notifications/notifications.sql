@@ -43,6 +43,11 @@ INSERT INTO task (name) VALUES (tell('p')), (tell('q'))
 CREATE FUNCTION ping(text) RETURNS void LANGUAGE sql AS $$SELECT pg_notify('a', $1)$$; SELECT 1 FROM ping('reads no table')
 DO $$BEGIN LISTEN f; NOTIFY f; BEGIN PERFORM pg_notify('a', 'caught'); RAISE 'x'; EXCEPTION WHEN others THEN NOTIFY a, 'handler'; END; END$$
 WITH gone AS (DELETE FROM task WHERE name = 'p' RETURNING name, pg_notify('a', 'inner')) SELECT pg_notify('a', name) FROM gone
+CREATE FUNCTION announce() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM pg_notify('a', concat(TG_NAME, NEW.name)); RETURN NEW; END$$
+CREATE TRIGGER early BEFORE INSERT ON task FOR EACH ROW EXECUTE FUNCTION announce(); CREATE TRIGGER once AFTER INSERT ON task EXECUTE FUNCTION announce()
+CREATE CONSTRAINT TRIGGER late AFTER INSERT ON task INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION announce()
+INSERT INTO task (name) VALUES ('r'), ('s')
+INSERT INTO task (name) VALUES ('t'), ('s')
 NOTIFY a, 'too late'; UNLISTEN a
 UNLISTEN unknown
 UNLISTEN *; LISTEN e; NOTIFY e; NOTIFY "B"

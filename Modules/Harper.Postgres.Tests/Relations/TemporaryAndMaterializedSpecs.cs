@@ -66,7 +66,10 @@ public sealed class TemporaryAndMaterializedSpecs(Kennel kennel) : IClassFixture
         var (pair, copy) = (await DatabasePair.CreateAsync(kennel, "materialized"), await DatabasePair.CreateAsync(kennel, "restored"));
         await ScriptComparison.AssertSameAsync(pair, "Relations/materialized.sql", isExtended: true, kennel.Node);
         string[] report =
-            ["psql", "-X", @"-c\dm *.*", @"-c\d report.sums", "-cTABLE report.sums ORDER BY 1", "-cTABLE best", "-cSELECT count(*) FROM pg_matviews WHERE ispopulated"];
+        [
+            "psql", "-X", @"-c\dm *.*", @"-c\d report.sums", "-cTABLE report.sums ORDER BY 1", "-cTABLE best",
+            "-cSELECT count(*) FROM pg_matviews WHERE ispopulated",
+        ];
         var expected = await pair.RunAsync(pair.Real, report);
         using var folder = new TemporaryFolder();
         foreach (var (from, source, target) in new[] { (pair, pair.Ours, copy.Real), (copy, copy.Real, copy.Ours) })

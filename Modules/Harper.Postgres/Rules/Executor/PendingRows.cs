@@ -152,7 +152,13 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <param name="isUnseen">The caller may not see the record as it will be.</param>
     public PendingRows With(PgTable table, object key, EncodedRecord? after, LocalWrite write, RecordKey sent, bool isUnseen = false)
     {
-        if (table.IsTemporary) return this with { Temporary = Temporary!.With(write.Table, key, new RowForm(write.Key, after)) };
+        if (table.IsTemporary)
+        {
+            if (!ReferenceEquals(Temporary?.Schema.Table(table.StoredName)?.Life, table.Definition.Declaration!.Life))
+                throw PgError.Of("55006", $"a function has dropped, truncated or altered \"{table.Name}\" while this statement writes to it");
+            return this with { Temporary = Temporary!.With(write.Table, key, new RowForm(write.Key, after)) };
+        }
+
         var own = Of(table);
         var (rows, undeclared) = own;
         if (table.Definition.Declaration is not null)

@@ -106,8 +106,8 @@ internal static class TemporaryDefinitions
 
         if (temporary is not TableDeclaration { IsTemporary: true, IsMaterializedView: false } table)
             throw PgError.NotServed("a temporary object other than a table, a view or a sequence");
-        if (table is not { Placement.IsByCluster: true, IsExported: false, ReadLeases: null })
-            throw PgError.NotServed("consistency, residency, export or read_leases for a temporary table");
+        if (table is not { Placement.IsByCluster: true, IsExported: false, ReadLeases: null, RowSecurity: null })
+            throw PgError.NotServed("consistency, residency, export, read_leases or row-level security for a temporary table");
         if (table.Indexes.Select(index => index.Deferral).Concat(table.ForeignKeys.Select(key => key.Deferral)).Any(one => one != Deferral.NotDeferrable))
             throw PgError.NotServed("a deferrable constraint on a temporary table");
         if (table.OnCommit == OnCommitAction.PreserveRows && table.ForeignKeys.Any(key => draft.Table(key.Table).OnCommit == OnCommitAction.DeleteRows))
