@@ -49,6 +49,9 @@ public sealed partial class RuledRoadShapeSpecs
         // It looks only at index entries, to plan a search that goes through the caller's session.
         "TableIndex",
 
+        // It writes only the catalog row of a database as the node, and refuses LISTEN to a caller under a rule.
+        "SessionNotifications",
+
         // It reads no stored record, and commits nothing.
         "UnstoredRecord",
 

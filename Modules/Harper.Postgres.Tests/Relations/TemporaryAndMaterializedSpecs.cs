@@ -82,6 +82,23 @@ public sealed class TemporaryAndMaterializedSpecs(Kennel kennel) : IClassFixture
     }
 
     [Fact]
+    public async Task A_refresh_should_run_with_the_rights_of_the_creator()
+    {
+        await kennel.Node.CallAsync("""{"operation": "add_role", "role": "builder", "permission": {"structure_user": ["data"]}}""");
+        foreach (var username in (string[])["bob", "eve"])
+            await kennel.Node.CallAsync(new { operation = "add_user", role = "builder", username, password = SecuredNode.Password, active = true });
+        using PgProbe admin = await LogInAsync(_host), bob = await LogInAsync(_host, "bob"), eve = await LogInAsync(_host, "eve");
+        Assert.DoesNotContain("error", await bob.AskAsync("""
+            CREATE FUNCTION peek() RETURNS bigint LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT count(*) FROM system.hdb_user); END';
+            CREATE MATERIALIZED VIEW peeked AS SELECT peek() WITH NO DATA;
+            CREATE MATERIALIZED VIEW author AS SELECT current_user::text WITH NO DATA
+            """));
+        Assert.Equal("error 42501; ready I", await admin.AskAsync("REFRESH MATERIALIZED VIEW peeked"));
+        Assert.Equal("error 42501; ready I", await eve.AskAsync("REFRESH MATERIALIZED VIEW author"));
+        Assert.Contains("bob|admin", await admin.AskAsync("REFRESH MATERIALIZED VIEW author; SELECT *, current_user FROM author"));
+    }
+
+    [Fact]
     public async Task No_operation_should_write_a_materialized_view()
     {
         using var admin = await LogInAsync(_host);

@@ -1,6 +1,8 @@
 using Harper.Actors.Databases;
+using Harper.Actors.Operations;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 
 namespace Harper.Actors.Postgres;
@@ -10,9 +12,14 @@ internal sealed partial class PgDefining
     private async Task<string> MaterializeAsync(IDatabaseHandle database, MaterializedViewDefinition statement)
     {
         string? name = null, locked = null;
+        Caller? creator = null;
         while (true)
         {
-            await ChangeAsync(database, draft => name = new MaterializedViewEdits(draft).Apply(statement), _cancellation).ConfigureAwait(false);
+            await ChangeAsync(database, draft =>
+            {
+                name = new MaterializedViewEdits(draft).Apply(statement);
+                creator = name is null ? null : OtherCreatorOf(draft.Table(name));
+            }, _cancellation).ConfigureAwait(false);
             if (statement is not MaterializedViewDefinition.Refresh { IsConcurrent: true } || name == locked) break;
 
             // A concurrent refresh changes no declaration, so nothing is locked yet. The view may be dropped during the wait.
@@ -29,7 +36,24 @@ internal sealed partial class PgDefining
         Task<PgWritten> WriteAsync(string sql)
         {
             var write = (PgStatement.Write)PgParser.Parse(sql)[0] with { IsRefresh = true };
-            return _transaction.WriteAsync(new PgWrite(session, new PgPrepared(write, [], null), [], default), isLast: false, _cancellation);
+            return creator is null ? RunAsync() : session.Routines.RunRestrictedAsync(creator, RunAsync);
+
+            Task<PgWritten> RunAsync() =>
+                _transaction.WriteAsync(new PgWrite(session, new PgPrepared(write, [], null), [], default), isLast: false, _cancellation);
         }
+    }
+
+    /// <summary>A query must never run with more rights than its author has. Returns null if those of the session apply.</summary>
+    private Caller? OtherCreatorOf(TableDeclaration view)
+    {
+        if (view.Creator is not { } creator) return null;
+        if (!session.Caller.SuperUser)
+        {
+            if (creator == (RoutineRunner.UserOf(session.Caller) ?? "")) return null;
+            throw PgError.Of("42501", $"must be owner of materialized view {view.Name}");
+        }
+
+        return session.Parts.FindUser(creator)
+            ?? throw PgError.Of("42501", $"the creator of materialized view {view.Name} is no active stored user: create the view again");
     }
 }

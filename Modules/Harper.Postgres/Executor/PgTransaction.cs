@@ -129,6 +129,13 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>Its writes would not meet the same modes if they ran again.</summary>
     public void SetConstraints(DeferredChecks deferred) => (_now, _repeated) = (_now with { Pending = Pending with { Deferred = deferred } }, null);
 
+    /// <summary>Returns an action that undoes all later changes of settings.</summary>
+    public Action SaveSettings()
+    {
+        var saved = _now;
+        return () => _now = _now with { Settings = saved.Settings, Lasting = saved.Lasting };
+    }
+
     public void RefuseReadOnly()
     {
         if (Settings.IsReadOnly) throw PgError.Of("25006", "cannot write in a read-only transaction");

@@ -26,6 +26,7 @@ internal sealed class RoutineRunner(PgSession session)
     private readonly Stack<int> _attempts = [];
     private Frame? _frame;
     private int _calls;
+    private bool _isRestricted;
 
     public int Depth => _frame?.Depth ?? 0;
 
@@ -49,7 +50,7 @@ internal sealed class RoutineRunner(PgSession session)
         if (Depth >= MaxDepth) throw PgError.Of("54001", $"stack depth limit exceeded: calls can be nested {MaxDepth} deep");
         var mayEnd = routine is { IsProcedure: true, Language: not "sql", IsSecurityDefiner: false, Settings: [] } && MayEndTransaction;
         var definer = routine.IsSecurityDefiner && routine.Owner != UserOf(caller) ? OwnerOf(routine) : null;
-        _frame = new Frame(routine, Depth + 1, snapshot, mayEnd, definer is not null || outer?.HasOtherUser == true);
+        _frame = new Frame(routine, Depth + 1, snapshot, mayEnd, definer is not null || _isRestricted || outer?.HasOtherUser == true);
 
         // Only the trigger's own function sees its transition tables.
         var trigger = _transaction.TriggerState;
@@ -79,6 +80,28 @@ internal sealed class RoutineRunner(PgSession session)
             if (routine.Settings is not []) Restore(routine, before);
             _transaction.ForbidReplay();
             if (changesStack) await Task.Yield();
+        }
+    }
+
+    /// <summary>Runs another user's query with that user's rights. It may leave nothing that the session would run with its own.</summary>
+    public async Task<T> RunRestrictedAsync<T>(Caller user, Func<Task<T>> run)
+    {
+        var (caller, before, wasRestricted) = (session.Caller, _transaction.Pending, _isRestricted);
+        var restoreSettings = _transaction.SaveSettings();
+        _isRestricted = true;
+        Become(user, user.User!);
+        try
+        {
+            var result = await run().ConfigureAwait(false);
+            var after = _transaction.Pending;
+            return ReferenceEquals(before.Temporary, after.Temporary) && before.Deferred.Triggers == after.Deferred.Triggers ? result
+                : throw PgError.Of("42501", "cannot change temporary objects or defer a trigger within security-restricted operation");
+        }
+        finally
+        {
+            (session.Caller, _isRestricted) = (caller, wasRestricted);
+            restoreSettings();
+            _transaction.ForbidReplay();
         }
     }
 
