@@ -43,7 +43,7 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
     /// <summary>The unique indexes and foreign keys for which no index of stored values serves, such as one on <c>lower(email)</c>.</summary>
     public static IEnumerable<RowLookup> NeedingDigests(TableDeclaration? table) =>
         table is null ? [] : table.Indexes.Where(index => index.Role != IndexRole.Plain).Select(index => new RowLookup(table, index.Parts))
-            .Concat(table.ForeignKeys.Where(key => key.TrimmedColumns is not null).Select(key => Of(table, key)))
+            .Concat(table.ForeignKeys.Where(key => key.TrimmedColumns is not null || HasLaterType(table, key)).Select(key => Of(table, key)))
             .Where(lookup => !lookup.Types.All(IsIndexable));
 
     /// <summary>Whether an index of stored values finds all that equal a value of the type.</summary>
@@ -117,6 +117,10 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
 
         return own;
     }
+
+    /// <summary>No released database has these types, so indexing their foreign keys starts no build after an upgrade.</summary>
+    private static bool HasLaterType(TableDeclaration table, ForeignKeyDeclaration key) =>
+        key.Columns.Any(name => table.Find(name)!.Type.Family is TypeFamily.Citext or TypeFamily.Composite);
 
     private static bool HasBit(int bits, int place) => ((bits >> place) & 1) != 0;
 

@@ -10,7 +10,9 @@ public sealed class RowSecuritySpecs(Kennel kennel) : IClassFixture<Kennel>
     private const string Rights = """{"read": true, "insert": true, "update": true, "delete": true, "attribute_permissions": []}""";
 
     [Fact]
-    public async Task Policies_should_have_the_same_effect_as_in_PostgreSQL_and_survive_a_dump()
+    public Task Policies_should_have_the_same_effect_as_in_PostgreSQL_and_survive_a_dump() => ComparePoliciesAsync(kennel);
+
+    internal static async Task ComparePoliciesAsync(Kennel kennel)
     {
         var pair = await DatabasePair.CreateAsync(kennel, "guarded");
         var lines = File.ReadAllLines(Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "RowSecurity", "policies.txt"));

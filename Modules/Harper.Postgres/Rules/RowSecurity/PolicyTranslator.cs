@@ -101,7 +101,7 @@ internal sealed class PolicyTranslator(SchemaDraft draft, TableDeclaration table
         var element = Scope.Lower(term.Among).Type.Element ?? PgCasts.Common([Scope.Lower(term.Value).Type])!;
         if (IsConstant(term.Among))
         {
-            var items = (object?[]?)ValueOf(term.Among, element.Array) ?? [null];
+            var items = ValueOf(term.Among, element.Array) is { } array ? PgMatrix.ElementsOf(array) : [null];
             var constants = items.Select(item => new PgTerm.Constant(term.At, item, element));
             return Joined(term.IsAll != isNegated, constants.Select(item => Comparison(term.Value, term.Sign, item, isNegated)));
         }

@@ -22,12 +22,17 @@ internal sealed class IntentPolicy(RowRights rights)
     public static IntentPolicy? Of(LargeScope scope, TableName name)
     {
         var catalog = scope.Database.Engine.Catalog;
+        if (scope.Caller.Rules is not null && scope.Transaction.Pending.Schema is { } pending) catalog = pending.Changes.Over(catalog);
         if (scope.Caller.Rules is not { } rules || !rules.MayLimit(catalog)) return null;
         if (catalog.Find(name) is not { } table) return rules.OnUnknownTable(catalog) is { } none ? new IntentPolicy(none) : null;
         if (rules.On(catalog, table) is not { } rights) return null;
         return ObstacleOf(table, rights) is { } obstacle ? throw PgError.Of("54000", $"the large transaction cannot continue, because {obstacle}")
             : new IntentPolicy(rights);
     }
+
+    /// <summary>Statements have checked the buffered rows of an owner, who may have changed the policies since.</summary>
+    public static IntentPolicy? OfBufferedRows(LargeScope scope, TableName name) =>
+        scope.Caller.Rules?.OnUnknownTable(scope.Database.Engine.Catalog) is null ? null : Of(scope, name);
 
     public bool Shows(in EncodedRecord row) => rights.Read.Passes(row, null);
 

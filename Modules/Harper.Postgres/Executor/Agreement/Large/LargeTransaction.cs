@@ -84,7 +84,7 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
                 {
                     var changes = latest.ChangesOf(name, batch, inserted);
                     RefuseOutdated(latest, latest.Table(name), changes, conditions);
-                    var policy = latest.PolicyOf(name);
+                    var policy = IntentPolicy.OfBufferedRows(scope, name);
                     foreach (var change in changes.Where(one => named.Contains(one.Key))) policy?.Check(change, inserted.Contains(change.Key));
                     return Task.FromResult(changes);
                 }).ConfigureAwait(false);
