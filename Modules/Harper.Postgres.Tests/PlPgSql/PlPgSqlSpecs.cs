@@ -77,6 +77,24 @@ public sealed partial class PlPgSqlSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task A_block_that_only_earlier_releases_accepted_should_still_run()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        await probe.AskAsync("CREATE TABLE lost (found bool)");
+        await probe.AskAsync("DO $$ BEGIN INSERT INTO lost VALUES (true), (false) RETURNING found; DELETE FROM lost WHERE found; END $$");
+        Assert.Equal("f", await probe.RowsAsync("TABLE lost"));
+    }
+
+    [LongRunFact]
+    public async Task An_endless_computation_should_end_without_a_statement_timeout()
+    {
+        await using var connection = await Kennel.OpenAsync(kennel.Node.Address);
+        await using var loop = new Npgsql.NpgsqlCommand("DO $$ BEGIN LOOP END LOOP; END $$", connection) { CommandTimeout = 120 };
+        var error = await Assert.ThrowsAsync<Npgsql.PostgresException>(() => loop.ExecuteNonQueryAsync());
+        Assert.Contains("endless loop", error.MessageText, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Concurrent_calls_that_retry_after_a_unique_violation_should_lose_no_update()
     {
         using var probe = await PgProbe.LogInAsync(kennel.Node.Address);

@@ -22,7 +22,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     private readonly PgTransaction _transaction = session.Transaction;
     private SqlHost? _host;
     private PgContext? _context;
-    private long _schemaVersion;
+    private long _schemaVersion, _lastStatement = Environment.TickCount64;
 
     public PgContext Context => _context ??= Open();
 
@@ -33,6 +33,12 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     public ValueTask PauseIfDueAsync()
     {
         Context.Host.CheckDeadline();
+        if (Environment.TickCount64 - _lastStatement > PlLimits.ComputingSeconds * 1000 && _transaction.Settings.Timeout("statement_timeout") is null)
+        {
+            throw PgError.Of("57014", $"canceling statement because PL/pgSQL has run no SQL for {PlLimits.ComputingSeconds} s: "
+                + "look for an endless loop, or set statement_timeout to allow more");
+        }
+
         return session.PlPgSql.YieldIfDueAsync();
     }
 
@@ -92,7 +98,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     {
         if (!call.MayEndTransaction || session.IsInImplicitBlock) throw PgError.Of("2D000", "invalid transaction termination");
         if (_transaction.HasSavepoints) throw PgError.Of("2D000", $"cannot {(commits ? "commit" : "roll back")} while a subtransaction is active");
-        var before = _transaction.Settings;
+        var (before, began) = (_transaction.Settings, Environment.TickCount64);
         await session.ClosePortalsAsync(portal => PlCursors.IsCursor(portal) && !(commits ? portal.IsWithHold : portal.IsHeld)).ConfigureAwait(false);
         if (commits) await session.CommitAsync().ConfigureAwait(false);
         else _transaction.RollBack();
@@ -103,6 +109,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
         _transaction.ForbidReplay();
         foreach (var mode in chains ? [PgSettings.Isolation, "transaction_read_only"] : Array.Empty<string>())
             _transaction.Set(settings => settings.With(mode, before[mode]), isLocal: true);
+        _lastStatement += Environment.TickCount64 - began;
         Dispose();
     }
 
@@ -148,7 +155,6 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
         return null;
     }
 
-    /// <summary>The deadline bounds the computation between two statements, so each statement renews it.</summary>
     private async ValueTask<PlResult> RunAsync(PgPrepared prepared, object?[] values, Func<PlValue, bool> take)
     {
         try
@@ -156,7 +162,6 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
             var result = await session.Runner.RunNestedAsync(prepared, values, call.Cancellation).ConfigureAwait(false);
             await using (result.ConfigureAwait(false))
             {
-                _host?.Begin(call.Cancellation);
                 var (type, count) = (result.Columns is { } columns ? PlRows.TypeOf(columns) : null, 0L);
                 while (type is not null && await result.NextAsync().ConfigureAwait(false) is { } row)
                 {
@@ -172,7 +177,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
         finally
         {
             Refresh();
-            _host?.Begin(call.Cancellation);
+            _lastStatement = Environment.TickCount64;
         }
     }
 

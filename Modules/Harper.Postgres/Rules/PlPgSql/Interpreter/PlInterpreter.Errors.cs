@@ -50,13 +50,7 @@ internal sealed partial class PlInterpreter
 
     private string WithCallers(string? context) => string.Join('\n', (host.Session?.Callers ?? []).Prepend(context));
 
-    private OperationError Located(OperationError error)
-    {
-        if (error == _located) return error;
-        if (error.Status == 504 && _running is null && error.Diagnostics is null)
-            error = PgError.Of("57014", "canceling statement because a function has computed for too long: check it for an endless loop");
-        return _located = PgDiagnostics.WithContext(error, Location);
-    }
+    private OperationError Located(OperationError error) => error == _located ? error : _located = PgDiagnostics.WithContext(error, Location);
 
     private async ValueTask<PlStatement?> GuardedAsync(List<PlStatement> body, PlHandlers handlers)
     {

@@ -68,7 +68,7 @@ internal sealed partial class PlInterpreter
         var (query, into) = (execute.Query, execute.Into);
         var statement = query.Using is null ? query.Sql.Statement : null;
         if (statement is PgStatement.WithWrites with) statement = with.Primary;
-        var needsOneRow = into is { IsStrict: true } || statement is PgStatement.Write;
+        var needsOneRow = into is { NeedsOneRow: true } || statement is PgStatement.Write;
         var limit = statement is null ? long.MaxValue : needsOneRow ? 2 : 1;
         var (result, row) = await FirstRowAsync(query, limit).ConfigureAwait(false);
         _rowCount = statement is PgStatement.Read ? Math.Min(result.Count, limit) : result.Count;
@@ -76,11 +76,14 @@ internal sealed partial class PlInterpreter
         if (into is null)
         {
             if (statement is null || result.RowType is null) return;
+
+            // Earlier releases discarded the rows of RETURNING in a DO block.
+            if (statement is PgStatement.Write && call.Declaration.Id is "") return;
             throw PgDiagnostics.Error("42601", "query has no destination for result data", new() { Hint = "Add INTO, or use PERFORM." });
         }
 
         if (result.RowType is null) throw PgError.Syntax("INTO used with a command that cannot return data");
-        if (result.Count == 0 && into.IsStrict) throw PgError.Of("P0002", "query returned no rows");
+        if (result.Count == 0 && into.NeedsOneRow) throw PgError.Of("P0002", "query returned no rows");
         if (result.Count > 1 && needsOneRow) throw PgError.Of("P0003", "query returned more than one row");
         _frame.AssignRow(into.Targets, row);
     }

@@ -11,6 +11,9 @@ internal static class PlLimits
     /// <summary>A loop over more rows keeps the rest in a temporary file.</summary>
     public const long LoopBytes = 1L << 20;
 
+    /// <summary>Between two SQL statements of one call, unless <c>statement_timeout</c> is set.</summary>
+    public const int ComputingSeconds = 60;
+
     public const int MessageChars = 1 << 20, DynamicSqlChars = 4 << 20;
 
     public static long CheckMemory(long bytes) => bytes <= MemoryBytes ? bytes

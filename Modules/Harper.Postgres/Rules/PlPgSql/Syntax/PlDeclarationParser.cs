@@ -19,6 +19,9 @@ internal sealed class PlDeclarationParser(PlSource source)
         }
 
         var found = source.Declare("found", PgType.Bool);
+
+        // The DO blocks of earlier releases had no variables.
+        found.YieldsToColumns = routine.Id is "";
         if (routine.ReturnsTrigger)
         {
             foreach (var (name, type) in PlTriggerVariables.All) source.Declare(name, type);

@@ -25,6 +25,9 @@ internal sealed class PlVariable(string name, int slot, PlTypeName type)
 
     public bool IsConstant { get; set; }
 
+    /// <summary>A column of the same name is no conflict.</summary>
+    public bool YieldsToColumns { get; set; }
+
     public bool IsNotNull { get; set; }
 
     public PlSql? Default { get; set; }
@@ -87,7 +90,7 @@ internal sealed record PlTarget(PlVariable Variable, params PlSelector[] Path);
 /// <summary>Either a field or a subscript.</summary>
 internal sealed record PlSelector(PgName Field, PlSql? Subscript = null);
 
-internal sealed record PlInto(List<PlTarget> Targets, bool IsStrict);
+internal sealed record PlInto(List<PlTarget> Targets, bool NeedsOneRow);
 
 /// <param name="Using">Not null: <paramref name="Sql"/> is an expression that gives the text of the statement.</param>
 internal sealed record PlQuery(PlSql Sql, List<PlSql>? Using = null);

@@ -141,7 +141,8 @@ internal sealed class PlSource(string text, PlScope outermost) : IVariableResolv
         PgName? field = path.Length > length ? path[^1] : null;
 
         // If the variable turns out to be no row, the name is that of a table.
-        var isUncertain = Conflict == VariableConflict.Error && variable.Type.IsRow is null && (isRow || field is not null);
+        var isUncertain = Conflict == VariableConflict.Error
+            && (variable.YieldsToColumns || (variable.Type.IsRow is null && (isRow || field is not null)));
         var parameter = new PgTerm.Parameter(at, NumberOf(new(variable, field, isUncertain || Conflict == VariableConflict.UseColumn)));
         return isUncertain ? new PgTerm.Named(at, path) { Variable = parameter } : parameter;
     }
