@@ -61,9 +61,8 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
         {
             Leases = ReadLeaseRecord.In(decision) ?? Leases;
             if (decision.Basis != (_last?.Last ?? default)) return;
-            if (predatesVote && decision.Previous == 0 && decision.Last.Version > 0) _startBeforeVote = decision.Last;
             Note(decision);
-            Add(decision);
+            Add(decision, predatesVote);
         }
     }
 
@@ -110,7 +109,8 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
             Decision? last = null;
             foreach (var decision in saved)
             {
-                if (decision.Last.Origin != _last?.Last.Origin || decision.Last.Version > _last.Last.Version) Add(decision);
+                // A snapshot does not say when this node got its vote.
+                if (decision.Last.Origin != _last?.Last.Origin || decision.Last.Version > _last.Last.Version) Add(decision, predatesVote: true);
                 Note(last = decision);
             }
 
@@ -182,7 +182,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
             Drops = [.. Drops.Concat(decision.Drops).OrderByDescending(drop => drop.Version).DistinctBy(drop => drop.Table)];
     }
 
-    private void Add(Decision decision)
+    private void Add(Decision decision, bool predatesVote)
     {
         // Another origin begins only where no member has more of the one before, so what waits of that was never acknowledged.
         if (decision.Last.Origin != _last?.Last.Origin)
@@ -193,6 +193,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
 
         _last = decision;
         if (decision.Last.Version == decision.Previous) return;
+        if (predatesVote && decision.Previous == 0) _startBeforeVote = decision.Last;
         _waiting.Enqueue(decision);
         _waitingBytes += decision.Bytes.Length;
         while (_waitingBytes > MaxWaitingBytes) _waitingBytes -= _waiting.Dequeue().Bytes.Length;
