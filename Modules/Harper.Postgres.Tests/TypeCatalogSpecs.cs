@@ -31,6 +31,16 @@ public sealed class TypeCatalogSpecs
         });
     }
 
+    [Fact]
+    public void A_multidimensional_array_should_not_be_stored_before_all_members_are_upgraded()
+    {
+        var settings = new PgSettings("admin", "data") { AllKnowExtendedSchemas = () => false };
+        var context = new PgContext(host: null, settings, DateTimeOffset.UnixEpoch);
+        var column = new PgStoredValues(PgType.Int4.Column!.Array, PgType.Int4.Array);
+        Assert.NotNull(column.Write(PgMatrix.Of([1], [7d]), context));
+        Assert.Contains("upgrade", Assert.ThrowsAny<Exception>(() => column.Write(PgMatrix.Of([1, 1], [7d]), context)).Message);
+    }
+
     [Theory]
     [InlineData("+ int4 int4 int4", "Immutable")]
     [InlineData("->> jsonb text text", "Immutable")]

@@ -32,9 +32,6 @@ internal readonly record struct DecimalText(BigInteger Digits, int Scale)
 
     private string Unsigned => BigInteger.Abs(Digits).ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>The <see cref="Rank"/> of the values that only PostgreSQL's dialect writes. Null for any other text.</summary>
-    public static string? RankOfNonFinite(string text) => text switch { "-Infinity" => "0", "Infinity" => "3", "NaN" => "4", _ => null };
-
     /// <summary>Reads such as <c>-19.90</c> or <c>1.5e3</c>; null: the text is no number, or has too many digits.</summary>
     public static DecimalText? Parse(ReadOnlySpan<char> text, int maxWholeDigits = MaxDigits)
     {

@@ -27,12 +27,14 @@ COPY (SELECT a FROM grid ORDER BY id) TO STDOUT (FORMAT binary)
 CREATE FUNCTION walk(a int[]) RETURNS SETOF int[] LANGUAGE plpgsql AS 'DECLARE s int[]; BEGIN a[2][1] := 0; FOREACH s SLICE 1 IN ARRAY a LOOP RETURN NEXT s; END LOOP; END'
 SELECT walk('{{1,2},{3,4}}')
 -- NaN and Infinity
-CREATE TABLE reading (id int, n numeric UNIQUE, f float8, r real, d numeric(5,2)); CREATE INDEX ON reading (f); CREATE INDEX ON reading (r); CREATE INDEX ON reading (d)
-INSERT INTO reading VALUES (1, 'NaN', 'inf', '-inf', 1), (2, 'Infinity', '-inf', 'inf', 2), (3, '-inf', 0, 0, 3), (4, -2, 1.5, 1.5, 4), (5, NULL, NULL, NULL, NULL)
-INSERT INTO reading (n) VALUES ('nan')
-INSERT INTO reading (d) VALUES ('inf')
-!INSERT INTO reading (f) VALUES ('NaN')
-!INSERT INTO reading (d) VALUES ('NaN')
+CREATE TABLE spelled (id int, n text, f text, r text); CREATE VIEW reading AS SELECT id, n::numeric, f::float8, r::real, id::numeric(5,2) AS d FROM spelled
+INSERT INTO spelled VALUES (1, 'NaN', 'inf', '-inf'), (2, 'Infinity', '-inf', 'inf'), (3, '-inf', 0, 0), (4, -2, 1.5, 1.5), (5, NULL, NULL, NULL)
+CREATE TABLE finite (n numeric UNIQUE, f float8 PRIMARY KEY, r real UNIQUE, d numeric(7,2) UNIQUE, fs float8[]); INSERT INTO finite SELECT g, g, g, g FROM generate_series(1, 1500) g
+!INSERT INTO finite (f) VALUES ('NaN')
+!INSERT INTO finite (f) VALUES ('inf')
+!INSERT INTO finite (f, n) VALUES (0, 'NaN')
+!INSERT INTO finite (f, fs) VALUES (0, '{-inf}')
+SELECT 'inf'::numeric(5,2)
 SELECT x.n + y.n, x.n - y.n, x.n * y.n, x.n / y.n, x.n < y.n, x.n = y.n, greatest(x.n, y.n) FROM reading x, reading y ORDER BY x.n, y.n DESC
 WITH v AS (SELECT n::float8 AS n FROM reading) SELECT x.n + y.n, x.n * y.n, x.n / y.n + 1, x.n < y.n, x.n = y.n, x.n <> y.n, greatest(x.n, y.n), least(x.n, y.n) FROM v x, v y ORDER BY x.n, y.n DESC
 SELECT -n, abs(n), round(n, 1), sign(n), n::real, f::numeric, f::real, f * 0, -r, nullif(n::float8, 'NaN'), (ARRAY[f])[1], to_jsonb(reading), n::float8 IN ('NaN', 1) FROM reading ORDER BY f
@@ -47,11 +49,12 @@ SELECT 'NaN'::numeric::int
 SELECT 1e308::float8 * 10
 COPY (SELECT 'NaN'::numeric, 'NaN'::float8, '-inf'::real) TO STDOUT (FORMAT binary)
 !SELECT sum(f) FROM reading
-INSERT INTO reading SELECT g, g, g, g, 1 FROM generate_series(10, 1500) g; INSERT INTO grid (id, a) SELECT g, ARRAY[g] FROM generate_series(10, 1500) g
-SELECT (SELECT count(*) FROM reading WHERE f > 1490), (SELECT count(*) FROM reading WHERE f < 'NaN'), (SELECT id FROM reading WHERE f = '-inf'), (SELECT id FROM reading WHERE r >= 'inf'), (SELECT count(*) FROM reading WHERE f + 1 > 1490)
-SELECT (SELECT max(f) FROM reading), (SELECT min(r) FROM reading), (SELECT max(n) FROM reading), (SELECT count(*) FROM reading WHERE n > 1490), (SELECT count(*) FROM reading WHERE d < 'NaN'), (SELECT count(*) FROM reading x JOIN reading y USING (f))
+SELECT count(*) FROM finite WHERE f < 'NaN' AND f > '-inf' AND r < 'inf' AND r <> 'NaN' AND n < 'NaN' AND d < 'NaN' AND d > '-inf'
+SELECT (SELECT 1 FROM finite WHERE n = 'NaN'), (SELECT 1 FROM finite WHERE d = 'NaN'), (SELECT 1 FROM finite WHERE r = 'NaN'), (SELECT 1 FROM finite WHERE f = 'inf')
+DELETE FROM finite WHERE f = 'NaN'
+INSERT INTO grid (id, a) SELECT g, ARRAY[g] FROM generate_series(10, 1500) g
 SELECT (SELECT id FROM grid WHERE a = '{{1,2,3,4}}'), (SELECT id FROM grid WHERE a @> '{9}'), (SELECT count(*) FROM grid WHERE a IS NOT NULL), (SELECT count(*) FROM grid WHERE a && '{{1},{10}}')
-DELETE FROM reading WHERE id >= 10; DELETE FROM grid WHERE id >= 10
+DROP TABLE finite; DELETE FROM grid WHERE id >= 10
 -- time with time zone
 SET timezone = 'Asia/Kolkata'; CREATE TABLE clock (t timetz UNIQUE, s time(0) with time zone DEFAULT current_time)
 INSERT INTO clock VALUES ('10:00+02', '10:00:00.6'), ('08:00Z', '4:05 PM PST'), ('23:59:59.25-03:30', time '01:02'), ('24:00', timestamptz '2020-01-01 23:00Z')

@@ -79,6 +79,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             MaxConnections = _parts.Limits.Connections,
             Languages = RoutineLanguages.Instance,
             FindZone = NamedZones.Find,
+            AllKnowExtendedSchemas = UpgradeCheckOf(_parts),
             UuidTime = UuidClock.Next,
             RandomBytes = System.Security.Cryptography.RandomNumberGenerator.GetBytes,
             MayBeReplica = caller.SuperUser,
@@ -100,4 +101,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         Exists(name, caller) ? name
         : name is "" or "postgres" or "data" ? DatabaseName.Data.Value
         : throw PgError.Of("3D000", $"database \"{name}\" does not exist: name one, such as data");
+
+    /// <summary>Cached statements keep their settings, which must not keep this connection alive.</summary>
+    private static Func<bool> UpgradeCheckOf(PgParts parts) => () => parts.Data.AllKnowExtendedSchemas;
 }

@@ -120,6 +120,9 @@ internal sealed record PgSettings(string User, string Database)
     /// <summary>The time for <c>uuidv7()</c> in 4,096ths of a millisecond since 1970. Each call returns a greater value.</summary>
     public Func<long> UuidTime { get; init; } = () => throw PgError.NotServed("uuidv7 in this place");
 
+    /// <summary>Whether every member of the cluster has announced that it runs 0.4.0 or later.</summary>
+    public Func<bool> AllKnowExtendedSchemas { get; init; } = () => true;
+
     /// <summary>Returns so many cryptographically strong random bytes.</summary>
     public Func<int, byte[]> RandomBytes { get; init; } = _ => throw PgError.NotServed("random bytes in this place");
 

@@ -1,5 +1,4 @@
 using Harper.Core.Operations;
-using Harper.Core.Schema;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -36,8 +35,8 @@ internal sealed class PgNonFinite : PgValue
             _ => null,
         };
 
-    public static OperationError NotStored(ColumnType column) =>
-        PgError.NotServed($"storing NaN in a column of type {column}", "use NULL, or numeric without a precision");
+    /// <summary>JSON has no such numbers, so other APIs would show them as null, and leave them out of sums.</summary>
+    public static OperationError NotStored() => PgError.NotServed("storing NaN or Infinity", "use NULL");
 
     public override int CompareTo(PgValue other) => other == this ? 0 : 1;
 

@@ -41,7 +41,7 @@ internal sealed partial class PgNumeric : PgValue
     public double? NonFinite => _large as double?;
 
     /// <inheritdoc cref="DecimalText.Rank"/>
-    public string Rank => NonFinite is null ? Exact.Rank : DecimalText.RankOfNonFinite(ToString())!;
+    public string Rank => NonFinite switch { null => Exact.Rank, < 0 => "0", > 0 => "3", _ => "4" };
 
     public int Scale { get; }
 

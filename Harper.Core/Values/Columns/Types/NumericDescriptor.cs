@@ -32,7 +32,7 @@ internal sealed class NumericDescriptor() : TypeDescriptor(TypeFamily.Numeric, n
 
     public override string? CastConstant(ReadOnlySpan<byte> constant) => DecimalText.Parse(ColumnValues.TextOf(constant))?.ToString();
 
-    public override string? RankOf(ColumnType type, string text) => DecimalText.Parse(text)?.Rank ?? DecimalText.RankOfNonFinite(text);
+    public override string? RankOf(ColumnType type, string text) => DecimalText.Parse(text)?.Rank;
 
     public override bool TryStore(ColumnType type, ReadOnlySpan<byte> value, IBufferWriter<byte> into)
     {
@@ -46,7 +46,7 @@ internal sealed class NumericDescriptor() : TypeDescriptor(TypeFamily.Numeric, n
 
     public override (string Least, string Most)? RangeOfEquals(ColumnType type, string text)
     {
-        if (DecimalText.Parse(text) is not { } number) return DecimalText.RankOfNonFinite(text) is null ? null : (text, text);
+        if (DecimalText.Parse(text) is not { } number) return null;
         var shortest = number.Scale == 0 ? number.ToString() : number.ToString().TrimEnd('0').TrimEnd('.');
         return (shortest, shortest + (shortest.Contains('.', StringComparison.Ordinal) ? "0~" : ".0~"));
     }

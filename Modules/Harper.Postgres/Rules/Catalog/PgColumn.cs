@@ -133,8 +133,8 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
 
     public object? Stored(object? value, PgType type, PgContext context) => value is null ? null : type.Form switch
     {
-        _ when Values is { } declared => declared.Write(value),
-        _ when PgNonFinite.Of(value) is not null => throw PgError.NotServed("storing NaN or Infinity in a table that SQL has not created"),
+        _ when Values is { } declared => declared.Write(value, context),
+        _ when PgNonFinite.Of(value) is not null => throw PgNonFinite.NotStored(),
         PgForm.Whole when value is BigInteger && attribute.Type == "Long" => throw PgError.NotServed("a Long beyond 2^53", $"declare {Name} as BigInt"),
         PgForm.Truth or PgForm.Whole or PgForm.Float or PgForm.Text => value,
         PgForm.Time when type != PgType.Time => new SqlDate(PgTime.Floor(PgTime.Of(value) + 500, 1000) / 1000),

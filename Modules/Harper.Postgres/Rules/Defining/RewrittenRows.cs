@@ -44,7 +44,8 @@ internal sealed class RewrittenRows(SchemaDraft draft, TableChange change, PgTab
     private Typed Stored(ColumnDeclaration column, Typed value, PgLowering lowering)
     {
         var type = PgColumnTypes.TypeOf(column.Type, draft.Database);
-        return lowering.Map($"store {column.Name}", lowering.Convert(value, type, CastPlace.Assignment), type, new PgStoredValues(column.Type, type).Write);
+        var values = new PgStoredValues(column.Type, type);
+        return lowering.Map($"store {column.Name}", lowering.Convert(value, type, CastPlace.Assignment), type, given => values.Write(given, lowering.Context));
     }
 
     private long Next(ColumnFill.Counted fill, long drawn)

@@ -32,20 +32,24 @@ internal sealed class PgStoredValues(ColumnType column, PgType type)
         return read;
     }
 
+    /// <summary>The same for a session. Release 0.3.0 would compute wrong unique keys for nested lists.</summary>
+    public object? Write(object value, PgContext context) => value is PgMatrix && !context.Settings.AllKnowExtendedSchemas()
+        ? throw PgError.NotServed("storing a multidimensional array while a member may run a release before 0.4.0", "upgrade and connect all nodes")
+        : Write(value);
+
     /// <summary>Rounds a value to the sizes of the column, or refuses it, and gives what is stored.</summary>
     public object? Write(object value) => value switch
     {
         // Dimensions are stored as nested lists, and a jsonb element can be a list itself.
         PgMatrix when column.Family == TypeFamily.Jsonb => throw PgError.NotServed("storing a jsonb array of several dimensions", "use one jsonb value"),
-        PgMatrix matrix => matrix.Slices().Select(Write).ToArray(),
+        PgMatrix matrix => matrix.Slices().Select(slice => Write(slice)).ToArray(),
         _ => column.IsArray ? Array.ConvertAll((object?[])value, item => item is null ? null : WriteOne(item)) : WriteOne(value),
     };
 
     /// <summary>A single value in the stored form. One that the column could not hold equals no stored value, but has its place among them.</summary>
     public object? Spelled(object value) => _codec.ToStored(value, _single);
 
-    /// <summary>Scans and indexes take a stored NaN for null.</summary>
-    private object? WriteOne(object value) => value is PgNonFinite ? throw PgNonFinite.NotStored(_single) : Spelled(Fitted(value)!);
+    private object? WriteOne(object value) => PgNonFinite.Of(value) is null ? Spelled(Fitted(value)!) : throw PgNonFinite.NotStored();
 
     private object? ReadOne(object stored) => _codec.FromStored(stored, _single, _element);
 }

@@ -47,7 +47,6 @@ internal sealed class NumericCodec : PgCodec
     public override object? FromStored(object stored, ColumnType column, PgType type)
     {
         if (stored is double near && column.PlainType == "Float" && SmallDecimal.Of(near, column.Scale) is { } small) return new PgNumeric(small);
-        if (stored is string word && DecimalText.RankOfNonFinite(word) is not null) return PgNumeric.Parse(word);
         if (stored is not (double or BigInteger or string) || DecimalText.Parse(PgValue.Text(stored)) is not { } exact) return null;
 
         // A value from before the column had its scale gets the zeros, and loses no digit.
@@ -57,7 +56,7 @@ internal sealed class NumericCodec : PgCodec
     public override object? ToStored(object value, ColumnType column)
     {
         var number = (PgNumeric)value;
-        if (number.NonFinite is not null && !column.IsRanked) throw PgNonFinite.NotStored(column);
+        if (number.NonFinite is not null && !column.IsRanked) throw PgNonFinite.NotStored();
         if (column.PlainType == "Float") return number.ToDouble();
         if (column.PlainType == "BigInt") return SqlValue.Whole(number.Digits);
         return (column.Size is not null && number.Rounded(column.Scale) is var scaled && scaled.Equals(number) ? scaled : number).ToString();
