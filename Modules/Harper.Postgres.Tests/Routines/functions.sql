@@ -157,6 +157,8 @@ SELECT pg_get_indexdef('folded'::regclass), pg_get_expr(adbin, adrelid) FROM pg_
 DROP FUNCTION fold
 CREATE TEMP TABLE scratch (n int); CREATE FUNCTION jot() RETURNS int LANGUAGE sql AS 'INSERT INTO scratch VALUES (1) RETURNING n'
 INSERT INTO scratch VALUES (jot()), (jot()); INSERT INTO item (n) VALUES (jot()); SELECT count(*) FROM scratch
+UPDATE scratch SET n = n + jot(); SELECT sum(n) FROM scratch
+CREATE FUNCTION smear() RETURNS int LANGUAGE sql AS 'UPDATE scratch SET n = n + 100 RETURNING 1'; UPDATE scratch SET n = n + smear()
 -- Catalogs
 COMMENT ON FUNCTION plus(int, int) IS 'adds'; ALTER ROUTINE plus PARALLEL SAFE COST 5; REVOKE ALL ON FUNCTION plus FROM PUBLIC
 SELECT oid::regprocedure::text, md5(pg_get_functiondef(oid)) FROM pg_proc WHERE pronamespace IN ('public'::regnamespace, 's'::regnamespace) AND prosrc <> '' ORDER BY proname

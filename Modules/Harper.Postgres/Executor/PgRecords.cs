@@ -161,7 +161,7 @@ internal sealed class PgRecords(
     private async ValueTask ChangeAsync(ChangePlan change, object?[] row, EncodedRecord? current, ImmutableArray<string>? seen)
     {
         await lowering.Run.NextRowAsync().ConfigureAwait(false);
-        if (plan.Inserted is null) Outer?.RefuseChangedByCall(_table.Definition.Name, NameOf(row[0]!).Key);
+        if (plan.Inserted is null) Outer?.RefuseChangedByCall(_table, row[0]!, NameOf(row[0]!).Key, lowering.Context.Pending);
 
         // The holders of a spread table give no snapshot, so the record may be newer than the row.
         if (current is not { } before || !IsAsRead(before, change.Read, row[(1 + change.Columns.Count)..]))

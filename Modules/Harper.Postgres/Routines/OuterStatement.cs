@@ -1,6 +1,7 @@
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 
@@ -18,6 +19,9 @@ internal sealed class OuterStatement(PgSession session, CancellationToken cancel
 
     /// <summary>The rows of the current attempt of a write. A volatile function sees them, and adds its own.</summary>
     public PgRecords? Writes { get; set; }
+
+    public static OperationError DdlWithinWrite() =>
+        PgError.NotServed("DDL in a function that an INSERT, UPDATE or DELETE calls", "call the function with SELECT");
 
     public void BeginAttempt()
     {
@@ -40,10 +44,13 @@ internal sealed class OuterStatement(PgSession session, CancellationToken cancel
     }
 
     /// <summary>The statement has computed its new values from the row as it was before the function changed it.</summary>
-    public void RefuseChangedByCall(TableName table, RecordKey key)
+    /// <param name="start">The transaction as the statement found it. A temporary table has no list of writes, so its rows are compared.</param>
+    public void RefuseChangedByCall(PgTable table, object key, RecordKey stored, PendingRows start)
     {
-        if (_writtenByCalls.Contains((table, key)))
+        if (table.IsTemporary ? !Nullable.Equals(RowIn(start), RowIn(Writes!.Pending)) : _writtenByCalls.Contains((table.Definition.Name, stored)))
             throw PgError.Of("27000", "tuple to be updated was already modified by an operation triggered by the current command");
+
+        ReadOnlyMemory<byte>? RowIn(PendingRows pending) => pending.Of(table).Rows.GetValueOrDefault(key)?.Values;
     }
 
     public async ValueTask<object?> CallAsync(BoundRoutine routine, object?[] arguments, PgContext context, DatabaseName? caughtUp)
@@ -77,7 +84,7 @@ internal sealed class OuterStatement(PgSession session, CancellationToken cancel
     {
         var (before, after) = (writes.Pending, _transaction.Pending);
         if (!ReferenceEquals(before.Schema?.Changes, after.Schema?.Changes))
-            throw PgError.NotServed("DDL in a function that an INSERT, UPDATE or DELETE calls", "call the function with SELECT");
+            throw DdlWithinWrite();
         foreach (var (write, _) in after.Writes.Take(after.Count - before.Count)) _writtenByCalls.Add((write.Table, write.Key));
         writes.Pending = after;
     }
