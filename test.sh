@@ -70,7 +70,7 @@ install() {
   needs nginx && ! PATH=$PATH:/usr/sbin command -v nginx >/dev/null && missing+=(nginx-light)
   needs curl && ! command -v curl >/dev/null && missing+=(curl)
   needs '\bgit\b' && ! command -v git >/dev/null && missing+=(git)
-  needs 'npm|OriginalNode|MixedCluster|MixedPair|ObjectServer|OidcProvider|(run|lint)\.sh' && ! command -v npm >/dev/null && missing+=(npm)
+  needs 'npm|InstalledApplication|OriginalNode|MixedCluster|MixedPair|ObjectServer|OidcProvider|(run|lint)\.sh' && ! command -v npm >/dev/null && missing+=(npm)
   needs openssl && ! command -v openssl >/dev/null && missing+=(openssl)
   needs '[Mm]osquitto' && ! PATH=$PATH:/usr/sbin command -v mosquitto >/dev/null && missing+=(mosquitto)
   needs mosquitto_sub && ! command -v mosquitto_sub >/dev/null && missing+=(mosquitto-clients)
@@ -104,6 +104,9 @@ install() {
   [ $tier != first ] || return 0
   Harper.Tests/ObjectStore/install.sh >/dev/null || echo "the server for the specs of S3 could not be installed" >&2
   Harper.Tests/SignIn/Provider/install.sh >/dev/null || echo "the provider for the specs of signing in could not be installed" >&2
+  for application in hangfire graphile-worker; do
+    Modules/Harper.Postgres.Tests/Applications/install.sh $application &>/dev/null || echo "$application could not be installed" >&2
+  done
   Harper.Console/run.sh >/dev/null || echo "the tools for the specs of the console could not be installed" >&2
 }
 
