@@ -63,7 +63,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     internal override string? ExtendedFeature => IsMaterializedView ? "a materialized view"
         : Triggers is not null ? "a trigger"
         : RowSecurity is not null ? "row-level security"
-        : UserTypes.FeatureOf(Columns) ?? TextSearchUse.FeatureOf(Columns, Expressions.Select(expression => expression.Text));
+        : UserTypes.FeatureOf(Columns) ?? TextSearchUse.FeatureOf(Columns, Expressions.Select(expression => expression.Text))
+            ?? NewerBuiltIns.FeatureOf(this);
 
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
 

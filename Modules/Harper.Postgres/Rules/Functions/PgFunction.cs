@@ -16,9 +16,9 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
     private static readonly ILookup<string, PgFunction> ByName = (
         from function in PgNumberFunctions.All.Concat(PgTextFunctions.All).Concat(PgPatterns.All).Concat(PgTimeFunctions.All).Concat(PgFormats.All)
             .Concat(PgNumberFormats.All).Concat(PgListFunctions.All).Concat(PgJsonFunctions.All).Concat(PgCatalogFunctions.All).Concat(PgUuidFunctions.All)
-            .Concat(PgRegexFunctions.All).Concat(AsciiFunctions.All).Concat(PgNumericFunctions.All).Concat(PgPeriodFunctions.All).Concat(PgUtilityFunctions.All)
-            .Concat(MatrixFunctions.All).Concat(TimeTzFunctions.All)
-            .Concat(PgByteaFunctions.All).Concat(PgHashFunctions.All).Concat(PgJsonOutputFunctions.All).Concat(SubscriptAssignments.All).Concat(JsonRecords.Functions)
+            .Concat(PgRegexFunctions.All).Concat(AsciiFunctions.All).Concat(PgNumericFunctions.All).Concat(PgPeriodFunctions.All)
+            .Concat(MatrixFunctions.All).Concat(TimeTzFunctions.All).Concat(PgUtilityFunctions.All).Concat(JsonRecords.Functions)
+            .Concat(PgByteaFunctions.All).Concat(PgHashFunctions.All).Concat(PgJsonOutputFunctions.All).Concat(SubscriptAssignments.All)
             .Concat(PgInetFunctions.All).Concat(TextSearchFunctions.All).Concat(CitextFunctions.All)
         from name in function.Names.Split(' ')
         select (name, function)).ToLookup(pair => pair.name, pair => pair.function);

@@ -23,7 +23,8 @@ internal static class PgHashFunctions
     ];
 
     private static HashAlgorithmName Algorithm(string name) => name.ToUpperInvariant() is ("MD5" or "SHA1" or "SHA256" or "SHA384" or "SHA512") and var known
-        ? new HashAlgorithmName(known) : throw PgError.NotServed($"the hash algorithm {SqlText.Short(name)}", "use md5, sha1, sha224, sha256, sha384 or sha512");
+        ? new HashAlgorithmName(known)
+        : throw PgError.NotServed($"the hash algorithm {SqlText.Short(name)}", "use md5, sha1, sha224, sha256, sha384 or sha512");
 
     private static bool IsSha224(string name) => name.Equals("sha224", StringComparison.OrdinalIgnoreCase);
 
