@@ -61,6 +61,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>The temporary objects of a SQL session; null: none. Set before the first read.</summary>
     internal (DatabaseName Database, PendingSchema Changes)? TemporarySchema { get; set; }
 
+    /// <summary>An unpopulated materialized view reads as empty, so that it can be described and indexed.</summary>
+    internal bool OpensUnpopulatedViews { get; set; }
+
     /// <summary>The newest search of the session; null: none was made.</summary>
     public RecordStream? LastSearch { get; private set; }
 
@@ -72,7 +75,10 @@ public sealed class DataSession : IDisposable, IQueryScope
         if (!Caller.SuperUser && _roles.Check(Caller, AccessDemand.Of(database, table, needed, attributes)) is { } refused) throw refused;
         CurrentReads.RefuseStale(Caller, database, table);
         var handle = _databases.Require(database, 404);
-        return new TableAccess(handle, CatalogOf(handle).Find(table) ?? throw DatabaseLookup.NoTable(database, table, 404), Caller);
+        var definition = CatalogOf(handle).Find(table) ?? throw DatabaseLookup.NoTable(database, table, 404);
+        if (definition.Declaration is { IsPopulated: false } && needed.HasFlag(Grants.Read) && !OpensUnpopulatedViews)
+            throw OperationError.Bad($"Materialized view '{database}.{table}' has not been populated: use REFRESH MATERIALIZED VIEW");
+        return new TableAccess(handle, definition, Caller);
     }
 
     /// <summary>The present catalog of a database, with the <see cref="PendingSchema"/>.</summary>
@@ -290,7 +296,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     public DataSession Beside()
     {
         var other = _access.Open(Caller);
-        (other.ReadsOnlyHere, other.Seen) = (ReadsOnlyHere, Seen);
+        (other.ReadsOnlyHere, other.Seen, other.OpensUnpopulatedViews) = (ReadsOnlyHere, Seen, OpensUnpopulatedViews);
         return other;
     }
 

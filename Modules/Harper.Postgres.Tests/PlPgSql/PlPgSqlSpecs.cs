@@ -85,6 +85,28 @@ public sealed partial class PlPgSqlSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("f", await probe.RowsAsync("TABLE lost"));
     }
 
+    [Theory]
+    [InlineData("UPDATE tagged SET tags = TG_ARGV", "TG_ARGV")]
+    [InlineData("NEW.tags := TG_ARGV", "TG_ARGV")]
+    [InlineData("PERFORM coalesce(NEW.tags, TG_ARGV)", "TG_ARGV")]
+    [InlineData("PERFORM CASE WHEN true THEN TG_ARGV ELSE '{}' END", "TG_ARGV")]
+    [InlineData("PERFORM TG_ARGV = ARRAY['a']", "TG_ARGV")]
+    [InlineData("PERFORM shout('é' COLLATE ucs_basic)", "COLLATE")]
+    [InlineData("PERFORM relay('é' COLLATE ucs_basic)", "COLLATE")]
+    public async Task A_value_that_would_lose_its_lower_bound_or_collation_should_be_refused(string statement, string words)
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        var answer = await probe.AskAsync($"""
+            CREATE TABLE tagged (tags text[]);
+            CREATE FUNCTION shout(t text) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN upper(t); END';
+            CREATE FUNCTION relay(t text) RETURNS text RETURN shout(t);
+            CREATE FUNCTION tag() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {statement}; RETURN NEW; END $$;
+            CREATE TRIGGER tag BEFORE INSERT ON tagged FOR EACH ROW EXECUTE FUNCTION tag('a'); INSERT INTO tagged VALUES (NULL); ROLLBACK
+            """);
+        Assert.EndsWith("CREATE TRIGGER; error 0A000; ready I", answer, StringComparison.Ordinal);
+        Assert.Contains(words, probe.Complaint, StringComparison.Ordinal);
+    }
+
     [LongRunFact]
     public async Task An_endless_computation_should_end_without_a_statement_timeout()
     {

@@ -59,3 +59,9 @@ CREATE FUNCTION commits() RETURNS void LANGUAGE plpgsql AS $$ DECLARE n int := 4
 SELECT commits()
 CREATE FUNCTION reads() RETURNS void STABLE LANGUAGE plpgsql AS $$ BEGIN DELETE FROM account; END $$; SELECT reads()
 TABLE account ORDER BY id
+CREATE TYPE spot AS (x int); CREATE TYPE shade AS ENUM ('dark')
+DO $$ DECLARE s spot := ROW(1); BEGIN RAISE INFO '%', (SELECT s.x FROM (SELECT 2 x) s); END $$
+DO $$ DECLARE s spot := ROW(1); BEGIN PERFORM s.* FROM (SELECT 2 x) s; END $$
+DO $$ DECLARE s spot := ROW(1); BEGIN RAISE INFO '%', (SELECT s.x + s.y FROM (SELECT 2 y) s); END $$
+DO $$ DECLARE s shade; BEGIN RAISE INFO '%', (SELECT s.x FROM (SELECT 2 x) s); PERFORM s.* FROM (SELECT 2 x) s; END $$
+CREATE FUNCTION doubled_text(t text) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN t || t; END'; SELECT doubled_text('é' COLLATE "C")

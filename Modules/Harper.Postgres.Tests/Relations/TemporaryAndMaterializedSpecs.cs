@@ -96,6 +96,29 @@ public sealed class TemporaryAndMaterializedSpecs(Kennel kennel) : IClassFixture
         Assert.Equal("error 42501; ready I", await admin.AskAsync("REFRESH MATERIALIZED VIEW peeked"));
         Assert.Equal("error 42501; ready I", await eve.AskAsync("REFRESH MATERIALIZED VIEW author"));
         Assert.Contains("bob|admin", await admin.AskAsync("REFRESH MATERIALIZED VIEW author; SELECT *, current_user FROM author"));
+
+        Assert.Equal("error 42501; ready I", await bob.AskAsync("ALTER MATERIALIZED VIEW peeked OWNER TO admin"));
+        Assert.DoesNotContain("error", await admin.AskAsync("ALTER MATERIALIZED VIEW author OWNER TO eve; ALTER TABLE author OWNER TO nobody"));
+        Assert.Equal("eve", await admin.RowsAsync("SELECT pg_get_userbyid(relowner) FROM pg_class WHERE relname = 'author'"));
+        Assert.Equal("error 42501; ready I", await bob.AskAsync("REFRESH MATERIALIZED VIEW author"));
+        Assert.Contains("eve|admin", await admin.AskAsync("REFRESH MATERIALIZED VIEW author; SELECT *, current_user FROM author"));
+    }
+
+    [Fact]
+    public async Task No_operation_should_read_an_unpopulated_view()
+    {
+        using var admin = await LogInAsync(_host);
+        foreach (var sql in (string[])["CREATE MATERIALIZED VIEW later AS SELECT 1 n WITH NO DATA", "CREATE UNIQUE INDEX ON later (n)", "ANALYZE"])
+            Assert.DoesNotContain("error", await admin.AskAsync(sql));
+        object[] reads =
+        [
+            new { operation = "sql", sql = "SELECT count(*) FROM data.later" },
+            new { operation = "search_by_value", table = "later", search_attribute = "n", search_value = 1, get_attributes = (string[])["*"] },
+        ];
+        foreach (var read in reads) Assert.Contains("has not been populated", (await kennel.Node.RunAsync(read)).Body.ToString());
+        await kennel.Node.CallAsync(new { operation = "describe_all" });
+        await admin.AskAsync("REFRESH MATERIALIZED VIEW later");
+        foreach (var read in reads) Assert.Equal(1, (await kennel.Node.CallAsync(read)).GetArrayLength());
     }
 
     [Fact]

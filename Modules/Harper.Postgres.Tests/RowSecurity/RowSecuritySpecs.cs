@@ -49,6 +49,28 @@ public sealed class RowSecuritySpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task A_write_that_reads_no_column_should_be_refused_if_it_would_skip_hidden_rows()
+    {
+        using var admin = await PgProbe.LogInAsync(kennel.Node.Address);
+        await admin.AskAsync("""
+            CREATE TABLE tray (id int PRIMARY KEY, n int); INSERT INTO tray VALUES (1), (2), (3); ALTER TABLE tray ENABLE ROW LEVEL SECURITY;
+            CREATE POLICY s ON tray FOR SELECT USING (id = 1); CREATE POLICY u ON tray FOR UPDATE USING (id < 3);
+            CREATE POLICY d ON tray FOR DELETE USING (true)
+            """);
+        await AddUserAsync(kennel.Node, "clerk", RightsOn("data", "tray"));
+        using var clerk = await PgProbe.LogInAsync(kennel.Node.Address, "clerk");
+        foreach (var sql in (string[])["UPDATE tray SET n = 1", "DELETE FROM tray WHERE true RETURNING 1"])
+            Assert.Equal("error 0A000; ready I", await clerk.AskAsync(sql));
+        Assert.Equal("UPDATE 1; UPDATE 1; ready I", await clerk.AskAsync("UPDATE tray SET n = 1 WHERE id > 0; UPDATE tray SET n = n + 1"));
+        Assert.Equal("1", await clerk.RowsAsync("UPDATE tray SET n = 1 RETURNING id"));
+        foreach (var condition in (string[])["id < 3", "true"])
+        {
+            await admin.AskAsync($"ALTER POLICY s ON tray USING ({condition})");
+            Assert.Equal("UPDATE 2; ready I", await clerk.AskAsync("UPDATE tray SET n = 1"));
+        }
+    }
+
+    [Fact]
     public async Task Other_APIs_should_enforce_policies_on_nodes_that_join_and_restart()
     {
         var prefix = Loopback.TakePrefix();

@@ -29,6 +29,15 @@ public sealed class TextSearchSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task A_rank_that_depends_on_the_order_of_equal_lexemes_should_be_refused()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        const string Rank = "SELECT ts_rank(v::tsvector, 'a | b | c | d | e | f | a:*') > 0 FROM";
+        Assert.Equal("t", await probe.RowsAsync($"{Rank} (VALUES ('a:1 b:2')) t (v)"));
+        Assert.Contains("error 0A000", await probe.AskAsync($"{Rank} (VALUES ('a:1 ab:2')) t (v)"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Each_configuration_should_have_the_same_stop_words_and_stems()
     {
         var lists = Directory.GetFiles("/usr/share/postgresql", "*.stop", SearchOption.AllDirectories);

@@ -113,6 +113,12 @@ public sealed class ClusterTriggerSpecs(Voters voters) : IClassFixture<Voters>
             Assert.True(status == 400 && body.GetProperty("error").GetString()!.Contains("trigger 'guard'", StringComparison.Ordinal), $"{request}: {body}");
         }
 
+        var load = await node.CallAsync(new { operation = "csv_data_load", table = "item", action = "upsert", data = "id,n\n1,2\n" });
+        var (asking, job) = (new { operation = "get_job", id = load.GetProperty("job_id").GetString() }, load);
+        await Wait.UntilAsync(
+            async () => (job = (await node.CallAsync(asking))[0]).GetProperty("status").GetString() is "COMPLETE" or "ERROR", "the import has ended");
+        Assert.Contains("UPDATE trigger", job.GetRawText(), StringComparison.Ordinal);
+
         using var rest = new HttpClient { BaseAddress = new Uri($"http://{node.Address}:9926/") };
         rest.DefaultRequestHeaders.Authorization = TestNode.Basic("admin", SecuredNode.Password);
         await Wait.UntilAsync(async () => (await rest.GetAsync("item/", stop)).IsSuccessStatusCode, "the table is exported");

@@ -54,6 +54,6 @@ internal sealed partial class PgDefining
         }
 
         return session.Parts.FindUser(creator)
-            ?? throw PgError.Of("42501", $"the creator of materialized view {view.Name} is no active stored user: create the view again");
+            ?? throw PgError.Of("42501", $"the owner of materialized view {view.Name} is no active stored user: change it with OWNER TO");
     }
 }

@@ -81,6 +81,7 @@ internal sealed class DdlAudit(PgSession session)
         PgAlteration.Rename { IsOfSchema: true } move => $" set_schema={move.To}",
         PgAlteration.Rename rename => $" rename_to={rename.To}",
         SetTriggerMode change => $" trigger={change.Name ?? "*"} mode={change.Mode.ToString().ToLowerInvariant()}",
+        PgAlteration.Ignored { Owner: { } owner } => $" owner={owner}",
         PgAlteration.AddColumn add => $" add_column={add.Name}",
         PgAlteration.DropColumn drop => $" drop_column={drop.Column}",
         PgAlteration.RenameColumn rename => $" rename_column={rename.Column} to={rename.To}",

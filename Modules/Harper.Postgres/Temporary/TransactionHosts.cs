@@ -18,6 +18,7 @@ internal static class TransactionHosts
     {
         var temporary = pending.Temporary;
         var host = SqlHost.Of(text, null, parts.Data, temporary is null ? caller : OwnerOf(temporary, caller), parts.Sql);
+        host.Session.OpensUnpopulatedViews = true;
         host.Session.PendingSchema = pending.Schema;
         host.Session.TemporarySchema = temporary is null ? null : (temporary.Database, temporary.Overlay);
         return host;

@@ -42,7 +42,7 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
     public static PreparedRecord? Of(DataAccess data, TableResource resource, string method, Caller caller)
     {
         WriteMode? mode = method switch { "PUT" => WriteMode.Put, "PATCH" => WriteMode.Upsert, _ => null };
-        if (data.Bind(resource.Database, resource.Table.Name) is not { } table) return null;
+        if (data.Bind(resource.Database, resource.Table.Name) is not { } table || table.Definition.Declaration is { IsPopulated: false }) return null;
         if (mode is null ? EnumerableAttributes.AddTo(null, table.Definition) is not null : !table.Definition.Derived.Items.IsEmpty) return null;
         var access = new TableAccess(table.Database, table.Definition, caller);
         var isAllowed = mode is null

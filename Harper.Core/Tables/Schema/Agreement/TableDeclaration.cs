@@ -39,7 +39,7 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     /// <summary>Set only for a materialized view, which is unpopulated after WITH NO DATA.</summary>
     public bool? IsPopulated { get; init; }
 
-    /// <summary>Who has created a materialized view. Null for a super_user, and empty for the holder of a token.</summary>
+    /// <summary>The owner of a materialized view. Null if a super_user has created it, and empty for the holder of a token.</summary>
     public string? Creator { get; init; }
 
     /// <summary>Set only for a temporary table, which is never stored.</summary>

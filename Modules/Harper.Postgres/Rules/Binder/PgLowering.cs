@@ -207,11 +207,15 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
 
         if (value.Type == PgType.TriggerArguments && place == CastPlace.Explicit && to.Element is not null)
             return to.Oid == value.Type.Oid ? value : throw PlTriggerVariables.LowerBoundLost("casting");
+        if (value.Type == PgType.TriggerArguments && place == CastPlace.Assignment && to.Element is not null)
+            throw PlTriggerVariables.LowerBoundLost("storing");
         if (PgCasts.PlaceOf(value.Offered, to) > place) return null;
         return PgCasts.IsBinaryCoercible(value.Type, to, context.Zone) ? new Typed(value.Value, to) : Builtin(value.At, PgFunctionCatalog.Cast, to, [value]);
     }
 
-    public static PgType CommonType(IEnumerable<Typed> values, string clause) => PgCasts.Common(values.Select(value => value.Offered))
+    public static PgType CommonType(IEnumerable<Typed> values, string clause) =>
+        values.Any(value => value.Type == PgType.TriggerArguments) ? throw PlTriggerVariables.LowerBoundLost($"{clause} with")
+        : PgCasts.Common(values.Select(value => value.Offered))
         ?? throw (values.Any(value => value.Type.Oid == PgType.Record.Oid) ? PgError.NotServed($"{clause} of rows with different fields")
             : PgError.Mismatch($"{clause} types {string.Join(" and ", values.Select(value => value.Type).Distinct())} cannot be matched", values.Last().At));
 

@@ -32,6 +32,9 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     /// <summary>The attributes that are read, beginning with the key.</summary>
     public List<string> Used { get; } = [table.Definition.PrimaryKey];
 
+    /// <summary>An expression has named one of its columns.</summary>
+    public bool IsReferenced { get; private set; }
+
     /// <summary>Null: it reads the table.</summary>
     public List<RowAtHand>? RowsAtHand { get; private set; }
 
@@ -125,6 +128,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     private Typed Use(PgColumn column, int at)
     {
         if (!table.MayRead(column)) throw Denied();
+        IsReferenced = true;
         statement.ReadsLooseValues |= !table.Definition.SchemaDefined;
         if (!Used.Contains(column.Name)) Used.Add(column.Name);
         var isUnknownKey = column.Attribute.IsPrimaryKey && !(column.IsDirect && !statement.HasPendingRows(table));

@@ -31,7 +31,7 @@ internal sealed class TermLowering(PgScope scope)
 
     public Typed Lower(PgTerm term) => term switch
     {
-        PgTerm.Parameter parameter when VariableLowering.IsAmbiguous(parameter, scope) => throw VariableLowering.Ambiguous(parameter),
+        PgTerm.Parameter parameter when VariableLowering.IsAmbiguous(parameter, scope) => throw VariableLowering.Ambiguous(parameter.Path!),
         PgTerm.Named { Variable: not null } named when _statement.Variables.Find(named, scope) is { } variable => variable,
         PgTerm.Star star when VariableLowering.RowOf(star, scope) is { } variable => variable,
         PgTerm.Constant constant => Of(term.At, constant.Value, constant.Type),

@@ -13,8 +13,8 @@ internal sealed class VariableLowering(Action<VariableLowering>? describe)
     public static bool IsAmbiguous(PgTerm.Parameter parameter, PgScope scope) =>
         parameter is { Path: { } path, HidesColumns: false } && HasColumn(scope, path);
 
-    public static OperationError Ambiguous(PgTerm.Parameter parameter) => PgDiagnostics.Error(
-        "42702", $"column reference \"{string.Join('.', parameter.Path!)}\" is ambiguous",
+    public static OperationError Ambiguous(PgName[] path) => PgDiagnostics.Error(
+        "42702", $"column reference \"{string.Join('.', path)}\" is ambiguous",
         new SqlDiagnostics { Detail = "The name belongs to both a variable and a column." });
 
     /// <summary>The row variable that <c>name.*</c> expands, or null if the name is that of a table.</summary>
@@ -24,8 +24,10 @@ internal sealed class VariableLowering(Action<VariableLowering>? describe)
         var isTable = HasTable(scope, star.Table[^1]);
         return star.Variable switch
         {
+            PgTerm.Named { MayBeAmbiguous: true } named when isTable && scope.Lower(named.Variable!).Type.Form == PgForm.Record =>
+                throw Ambiguous(named.Path),
             PgTerm.Named named => isTable ? null : scope.Lower(named.Variable!),
-            PgTerm.Parameter { HidesColumns: false } parameter when isTable => throw Ambiguous(parameter),
+            PgTerm.Parameter { HidesColumns: false } parameter when isTable => throw Ambiguous(parameter.Path!),
             PgTerm.Parameter parameter => scope.Lower(parameter with { Path = null }),
             _ => null,
         };
@@ -34,6 +36,7 @@ internal sealed class VariableLowering(Action<VariableLowering>? describe)
     /// <summary>Returns null if the name is a column. A field that its record lacks is passed as void, since it may never be used.</summary>
     public Typed? Find(PgTerm.Named named, PgScope scope)
     {
+        if (named.MayBeAmbiguous && HasColumn(scope, named.Path) && scope.Lower(named.Variable!).Type != PgType.Void) throw Ambiguous(named.Path);
         if (scope.Statement.IsNarrowing ? !Described()._variables.Contains(named) : HasColumn(scope, named.Path)) return null;
         _variables.Add(named);
         var value = scope.Lower(named.Variable!);

@@ -1,4 +1,5 @@
 using Harper.Core.Schema;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Transactions;
 
@@ -18,6 +19,7 @@ internal sealed class WriteLowering
     private readonly PgScope _scope;
     private readonly List<CommonTable> _with;
     private readonly bool _returns;
+    private bool _readsColumns;
 
     /// <param name="outer">Has the WITH queries of the statement, if the write is only a part of it.</param>
     public WriteLowering(PgStatement.Write write, PgLowering statement, PgScope? outer = null)
@@ -40,12 +42,9 @@ internal sealed class WriteLowering
         else if (write is PgStatement.Insert insert) Lower(insert);
         else Inserted = Copied(((PgStatement.CopyIn)write).Columns);
         IsStepwise = TriggerReach.MayFire(write, Table.Definition.Declaration, Schema);
-        if (write.Returning is []) return;
-        var names = returned.NamesOf(write.Table);
-        if (write is PgStatement.Insert && Table.Find(Xmax) is null && write.Names.Exists(one => one.Name.Value == Xmax))
-            names.Columns.Add(new ScopeColumn(Xmax, at => new(returned.Stored(returned.Other(RowAtHand.OfExisted)), PgType.ObjectId)) { IsHidden = true });
-        var outputs = SelectLowering.Outputs(write.Returning, _scope.Inner(names.Beside(others)).In("RETURNING"));
-        Returning = new Lowered(Lowered.Of(outputs, [returned.AtHand(Written)]).Query with { With = _with }, outputs);
+        if (_returns) Returning = LowerReturning(write, returned, others);
+        if (write is PgStatement.Change unread && !_readsColumns && !returned.IsReferenced)
+            PolicyFilter.RequireVisibleTargets(Table, CommandOf(unread), catalog.Sight);
     }
 
     public PgTable Table { get; }
@@ -110,15 +109,25 @@ internal sealed class WriteLowering
         if (Written.Capacity + Conflicts.Capacity > 16) Written.Capacity = Conflicts.Capacity = 0;
     }
 
+    private static PolicyCommand CommandOf(PgStatement.Change change) => change.Assignments is [] ? PolicyCommand.Delete : PolicyCommand.Update;
+
+    private Lowered LowerReturning(PgStatement.Write write, TableUse returned, PgNamespace others)
+    {
+        var names = returned.NamesOf(write.Table);
+        if (write is PgStatement.Insert && Table.Find(Xmax) is null && write.Names.Exists(one => one.Name.Value == Xmax))
+            names.Columns.Add(new ScopeColumn(Xmax, at => new(returned.Stored(returned.Other(RowAtHand.OfExisted)), PgType.ObjectId)) { IsHidden = true });
+        var outputs = SelectLowering.Outputs(write.Returning, _scope.Inner(names.Beside(others)).In("RETURNING"));
+        return new Lowered(Lowered.Of(outputs, [returned.AtHand(Written)]).Query with { With = _with }, outputs);
+    }
+
     private PgNamespace Lower(PgStatement.Change change, TableUse returned)
     {
         var (use, from) = (new TableUse(Table, _statement), new FromLowering(_scope));
         var own = from.Stored(change.Table, use, change.Where);
         var all = change.From is null ? own : from.Beside(own, new PgFrom.Join(change.From.At, change.Table, change.From), change.Where);
         if (all.Sources[0].Alias != use.Alias) throw PgError.Of("42P10", $"invalid reference to FROM-clause entry for table \"{Table.Name}\"");
-        var command = change.Assignments is [] ? PolicyCommand.Delete : PolicyCommand.Update;
-        var where = PolicyFilter.Restrict(change.Where, change.Table, Table, command, _statement.Context.Catalog.Sight);
-        var items = (Change = Changing(use, all, change.Assignments, where)).Query.Items;
+        var policy = PolicyFilter.Restrict(where: null, change.Table, Table, CommandOf(change), _statement.Context.Catalog.Sight);
+        var items = (Change = Changing(use, all, change.Assignments, change.Where, policy)).Query.Items;
         return new PgNamespace(all.Names.Tables[1..], all.Names.Columns[own.Names.Columns.Count..]).Through(returned.Alias, value =>
         {
             Lowered.Add(items, value.Value);
@@ -126,7 +135,7 @@ internal sealed class WriteLowering
         });
     }
 
-    private ChangePlan Changing(TableUse use, Joined from, List<(PgName Column, PgTerm Value)> assignments, PgTerm? condition)
+    private ChangePlan Changing(TableUse use, Joined from, List<(PgName Column, PgTerm Value)> assignments, PgTerm? condition, PgTerm? policy = null)
     {
         var (scope, columns) = (_scope.Inner(from.Names), Targets(assignments.ConvertAll(one => one.Column), 0));
         var where = condition is null ? null : scope.In("WHERE").Condition(condition, "WHERE").Value;
@@ -136,6 +145,13 @@ internal sealed class WriteLowering
             : DeclarationOf(column) is { Generated: not null } or { Identity: IdentityKind.Always }
                 ? throw PgError.Of("428C9", $"column \"{column.Name}\" can only be updated to DEFAULT")
             : Assigned(column, sources.Lower(one.Value)).Value).ToList();
+        _readsColumns = use.IsReferenced;
+        if (policy is not null)
+        {
+            var permitted = scope.In("WHERE").Condition(policy, "WHERE").Value;
+            where = where is null ? permitted : Conditions.All([where, permitted]);
+        }
+
         var items = Lowered.ItemsOf([use.Stored(use.Used[0]), .. values, .. use.Used.Skip(1).Select(use.Stored)]);
         return new ChangePlan(new SelectStatement(items, from.Sources, _statement.Guards.OfRows(from.Sources, where)) { With = _with }, columns, use.Used[1..]);
     }

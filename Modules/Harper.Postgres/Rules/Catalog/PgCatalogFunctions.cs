@@ -44,7 +44,8 @@ internal static class PgCatalogFunctions
         .. new[] { PgType.Regclass, PgType.Regtype, PgType.Regnamespace }
             .Select(type => Strict($"to_{type}", $"text > {type}", a => a.Context.Catalog.FindOid(a.Text(0), type))),
         Strict("pg_get_userbyid", "oid > name", a => a.Whole(0) == PgCatalog.UserOid ? a.Context.Settings.User
-            : RoutineTables.OtherOwners(a.Context.Catalog).FirstOrDefault(name => RoutineTables.OidOfUser(name, a.Context.Catalog) == a.Whole(0))
+            : RoutineTables.OtherOwners(a.Context.Catalog).Concat(MaterializedViews.OtherOwners(a.Context.Catalog))
+                .FirstOrDefault(name => RoutineTables.OidOfUser(name, a.Context.Catalog) == a.Whole(0))
                 ?? $"unknown (OID={a.Whole(0)})"),
         Strict("pg_table_is_visible", "oid > bool", a => RelationOf(a, 0) is { } relation ? a.Context.Catalog.IsVisible(relation) : null),
         Strict("pg_type_is_visible", "oid > bool", a => a.Context.Catalog.TypeOf(a.Whole(0)) is not { } type || a.Context.Catalog.IsVisible(type)),

@@ -23,7 +23,7 @@ internal static class RelationTables
         new("pg_namespace", "*oid *nspname:name nspowner:oid=10 *nspacl:_text", all => all.Catalog.Schemas.Select(schema => Row(
             OidOf(schema), schema, all.Catalog.ListedName(schema) == PublicName ? RightsOnPublic(all.Settings.User) : null)))
         { Oid = Dependencies.Schemas },
-        new("pg_class", "*oid *relname:name *relnamespace *reltype reloftype relowner:oid=10 *relam relfilenode reltablespace relpages:int4 "
+        new("pg_class", "*oid *relname:name *relnamespace *reltype reloftype *relowner *relam relfilenode reltablespace relpages:int4 "
             + "*reltuples:float4 relallvisible:int4 reltoastrelid *relhasindex:bool relisshared:bool *relpersistence:char *relkind:char "
             + "*relnatts:int2 *relchecks:int2 *relhasrules:bool *relhastriggers:bool relhassubclass:bool *relrowsecurity:bool *relforcerowsecurity:bool "
             + "*relispopulated:bool *relreplident:char relispartition:bool relrewrite relfrozenxid relminmxid relacl:_text reloptions:_text "
@@ -150,7 +150,8 @@ internal static class RelationTables
         var related = catalog.Constraints.OfType<PgConstraint.ForeignKey>().Select(PgRelation (key) => key.Table).ToHashSet();
         related.UnionWith(catalog.Objects.OfType<PgTrigger>().Select(trigger => trigger.Table));
         return catalog.Relations.Select(one => Row(
-            one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind is "r" or "m" ? Heap : 0,
+            one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), RoutineTables.OidOfUser(MaterializedViews.OwningUserOf(one, catalog), catalog),
+            one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind is "r" or "m" ? Heap : 0,
             (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.IsInTemporarySchema ? "t" : "p", one.Kind,
             (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), HasRule(one),
             related.Contains(one) || (one is PgTable table && catalog.Index.IsReferenced(table)),

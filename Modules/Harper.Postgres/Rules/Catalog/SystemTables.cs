@@ -43,7 +43,7 @@ internal static class SystemTables
         new("pg_tablespace", "oid:oid=1663 spcname:name=pg_default spcowner:oid=10 spcacl:_text spcoptions:_text", _ => [[]]),
         new("pg_roles", "*rolname:name *rolsuper:bool rolinherit:bool=t rolcreaterole:bool rolcreatedb:bool rolcanlogin:bool=t rolreplication:bool "
             + "rolconnlimit:int4=-1 rolpassword:text rolvaliduntil:timestamptz rolbypassrls:bool rolconfig:_text *oid",
-            all => RoutineTables.OtherOwners(all.Catalog).Union(PgPolicy.OtherRoles(all.Catalog))
+            all => RoutineTables.OtherOwners(all.Catalog).Union(PgPolicy.OtherRoles(all.Catalog)).Union(MaterializedViews.OtherOwners(all.Catalog))
                 .Select(name => Row(name, null, RoutineTables.OidOfUser(name, all.Catalog)))
                 .Prepend([all.Settings.User, all.Catalog.Sight.SuperUser, UserOid])),
         new("pg_user", "*usename:name usesysid:oid=10 usecreatedb:bool *usesuper:bool userepl:bool usebypassrls:bool passwd:text valuntil:timestamptz",

@@ -97,7 +97,7 @@ internal static class Definitions
         switch (kind, alter.Steps)
         {
             case (_, [SetTriggerMode { Name: null }]) when draft.Schema.Table(name) is null:
-            case (_, [PgAlteration.Ignored { Column: null }]):
+            case (not PgKind.MaterializedView, [PgAlteration.Ignored { Column: null }]):
             case (_, [PolicyStep.Switch { IsEnabled: not true, IsForced: not true }]) when draft.Schema.Table(name)?.RowSecurity is null:
                 break;
             case (PgKind.Index, [PgAlteration.SetOptions set]):

@@ -201,6 +201,13 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     public string NewId() => lowering.Context.Host.Node.NewId().ToString("N");
 
+    public string UserNamed(PgName name) => name switch
+    {
+        { IsQuoted: false, Value: "current_user" or "current_role" } => lowering.Context.Settings.CurrentUser,
+        { IsQuoted: false, Value: "session_user" } => lowering.Context.Settings.User,
+        _ => name.Value,
+    };
+
     public static TableDeclaration? TableOfIndex(DatabaseSchema schema, string index) =>
         schema.TablesWithPart(index).FirstOrDefault(table => IndexesOf(schema, table).Contains(index));
 

@@ -13,10 +13,27 @@ internal sealed class MaterializedViewEdits(SchemaDraft draft)
     {
         if (!steps.TrueForAll(step => step is PgAlteration.Rename or PgAlteration.RenameColumn or PgAlteration.SetOptions or PgAlteration.Ignored))
             throw PgError.Of("42809", $"this ALTER action cannot be performed on the materialized view \"{name}\"");
+        foreach (var step in steps)
+            if (step is PgAlteration.Ignored { Owner: { } owner }) SetOwner(draft.Table(name), draft.UserNamed(owner));
+        if (steps is [PgAlteration.Ignored { Column: null }]) return;
         new TableEdits(draft, name).Alter(steps);
         if (steps is not [PgAlteration.Rename rename]) return;
         var query = draft.Schema.View(MaterializedViews.QueryNameOf(name))!;
         draft.Schema = draft.Schema.Without(query).With(query with { Name = MaterializedViews.QueryNameOf(draft.Renamed(name, rename)) });
+    }
+
+    /// <summary>Dumps name users that do not exist here, so that is no error.</summary>
+    private void SetOwner(TableDeclaration view, string owner)
+    {
+        if (owner == view.Creator || (view.Creator is null && owner == draft.User && draft.Catalog.Sight.SuperUser)) return;
+        if (!draft.IsUser(owner))
+        {
+            if (owner != "postgres") draft.Notices.Add(("01000", $"{draft.Short(view.Name)} keeps its owner, because the user \"{owner}\" does not exist"));
+            return;
+        }
+
+        if (!draft.Catalog.Sight.SuperUser) throw PgError.Of("42501", $"only a super_user can change the owner of materialized view {view.Name}");
+        draft.Put(view with { Creator = owner });
     }
 
     private string? Create(MaterializedViewDefinition.Create written)

@@ -16,7 +16,15 @@ internal static class MaterializedViews
         from table in all.Catalog.Tables
         where table.IsMaterializedView
         select CatalogTable.Row(
-            table.Schema, table.Name, all.Settings.User, table.Indexes.Count > 0, table.IsPopulated, ViewPrinter.Print(ViewOf(table, all.Catalog)!, all)));
+            table.Schema, table.Name, OwningUserOf(table, all.Catalog), table.Indexes.Count > 0, table.IsPopulated,
+            ViewPrinter.Print(ViewOf(table, all.Catalog)!, all)));
+
+    /// <summary>A relation without a stored owner is shown as the session user's.</summary>
+    public static string OwningUserOf(PgRelation relation, PgCatalog catalog) =>
+        relation is PgTable { Definition.Declaration.Creator: { Length: > 0 } owner } ? owner : catalog.Settings.User;
+
+    public static IEnumerable<string> OtherOwners(PgCatalog catalog) =>
+        catalog.Tables.Select(table => OwningUserOf(table, catalog)).Except([catalog.Settings.User]);
 
     public static string QueryNameOf(string table) => table + QuerySuffix;
 

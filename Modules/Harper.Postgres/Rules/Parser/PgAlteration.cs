@@ -110,7 +110,11 @@ internal abstract record PgAlteration
 
     /// <summary>It steers what a node does not have, such as an owner or a column's statistics.</summary>
     /// <param name="Column">Null: it is about the whole object.</param>
-    public sealed record Ignored(PgName? Column = null) : PgAlteration;
+    public sealed record Ignored(PgName? Column = null) : PgAlteration
+    {
+        /// <summary>The user of OWNER TO, which only a materialized view keeps.</summary>
+        public PgName? Owner { get; init; }
+    }
 }
 
 internal sealed record PgIdentity(bool IsAlways, PgSequenceOptions Options);

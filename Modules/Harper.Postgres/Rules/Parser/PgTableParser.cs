@@ -42,9 +42,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     public PgAlteration? StepOfAny()
     {
         if (tokens.Take("rename", "to")) return new Rename(tokens.Name().Value);
-        if (!tokens.Take("owner", "to")) return null;
-        tokens.Label();
-        return new Ignored();
+        return tokens.Take("owner", "to") ? new Ignored { Owner = tokens.Label() } : null;
     }
 
     public PgAlteration Step()

@@ -21,6 +21,9 @@ internal abstract record PgTerm(int At)
     {
         /// <summary>What the name means if no column has it.</summary>
         public PgTerm? Variable { get; init; }
+
+        /// <summary>A column of this name is an error if the variable turns out to be a row with such a field.</summary>
+        public bool MayBeAmbiguous { get; init; }
     }
 
     /// <param name="IsCopied">It leaves out the columns that COPY FROM would not take back.</param>

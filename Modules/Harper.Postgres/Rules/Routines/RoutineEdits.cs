@@ -34,7 +34,7 @@ internal sealed class RoutineEdits(SchemaDraft draft, RoutineDefinition statemen
     {
         SetOptions set => WithOptions(routine, set.Options),
         RenameRoutine rename => routine with { Name = ObjectNames.Checked(draft.Renamed(routine.Name, rename.Step)) },
-        SetOwner owner => WithOwner(routine, UserNamed(owner.Owner)),
+        SetOwner owner => WithOwner(routine, draft.UserNamed(owner.Owner)),
         _ => WithPrivilege(routine, (SetPrivilege)statement),
     };
 
@@ -152,13 +152,6 @@ internal sealed class RoutineEdits(SchemaDraft draft, RoutineDefinition statemen
             throw PgError.Of("42501", $"must be owner of {routine.Kind} {draft.Short(routine.Name)}");
     }
 
-    private string UserNamed(PgName name) => name switch
-    {
-        { IsQuoted: false, Value: "current_user" or "current_role" } => _context.Settings.CurrentUser,
-        { IsQuoted: false, Value: "session_user" } => _context.Settings.User,
-        _ => name.Value,
-    };
-
     /// <summary>Dumps name users that do not exist here. That is ignored, unless a function would keep more rights than its author intended.</summary>
     private RoutineDeclaration WithOwner(RoutineDeclaration routine, string owner)
     {
@@ -171,7 +164,7 @@ internal sealed class RoutineEdits(SchemaDraft draft, RoutineDefinition statemen
 
     private RoutineDeclaration WithPrivilege(RoutineDeclaration routine, SetPrivilege change)
     {
-        var users = change.Users.ConvertAll(name => name.Value == PgCatalog.PublicName ? "" : UserNamed(name));
+        var users = change.Users.ConvertAll(name => name.Value == PgCatalog.PublicName ? "" : draft.UserNamed(name));
         var grantees = routine.Grantees ?? [""];
         if (users.Find(user => user is not "" && !grantees.Contains(user) && !draft.IsUser(user)) is { } missing)
             throw PgError.Of("42704", $"role \"{missing}\" does not exist: EXECUTE is granted to stored users");

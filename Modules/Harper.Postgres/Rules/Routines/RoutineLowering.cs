@@ -98,6 +98,7 @@ internal sealed class RoutineLowering(PgTerm.Function call, PgScope scope, Overl
     private Typed Lower(BoundRoutine bound)
     {
         if (Array.Exists(given, value => value.Type == PgType.TriggerArguments)) throw PlTriggerVariables.LowerBoundLost("passing");
+        ArgumentCollation.Check(_routine, given, Catalog, call.At);
         Typed[] arguments = [.. bound.Types.Select(ArgumentFor)];
         var graph = _statement.GraphOf(_routine);
         _statement.NoteRoutine(call.At, _declared);

@@ -32,6 +32,20 @@ internal static class PolicyFilter
         };
     }
 
+    /// <summary>In PostgreSQL, a statement that reads no column also changes rows that SELECT policies hide. No write can do that here.</summary>
+    public static void RequireVisibleTargets(PgTable table, PolicyCommand command, RolePermission role)
+    {
+        if (RuleBinding.SecurityFor(role, table.Database, table.Definition) is not { } security) return;
+        var (read, write) = (security.ConditionsFor(role.Id, PolicyCommand.Select), security.ConditionsFor(role.Id, command));
+        var isPermitted = read.Permissive.Exists(condition => condition.Rule == "true") || IsSubset(write.Permissive, read.Permissive);
+        if (write.Permissive is [] || (isPermitted && IsSubset(read.Restrictive, write.Restrictive))) return;
+        throw PgError.NotServed(
+            $"{command.ToString().ToUpperInvariant()} of rows that the SELECT policies of \"{table.Name}\" may hide",
+            "name a column in WHERE to change only the visible rows");
+
+        static bool IsSubset(List<PolicyCondition> some, List<PolicyCondition> all) => some.TrueForAll(one => all.Exists(other => other.Rule == one.Rule));
+    }
+
     /// <summary>A transaction may insert rows that it may not read. They are shown as deleted.</summary>
     public static ImmutableSortedDictionary<object, EncodedRecord?> Visible(
         ImmutableSortedDictionary<object, EncodedRecord?> written, PgTable table, PgContext context)

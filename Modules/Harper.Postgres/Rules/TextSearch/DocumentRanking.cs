@@ -1,4 +1,5 @@
 using Harper.Core.Sql;
+using Harper.Core.Sql.Postgres;
 
 namespace Harper.Core.TextSearch;
 
@@ -15,6 +16,9 @@ internal sealed class DocumentRanking(TsVector vector, TsQuery query, float[] we
 
     private const int MaxNearDistance = 100, BytesPerHit = 100;
 
+    /// <summary>PostgreSQL ranks one of the terms that have the same lexeme. In a longer query, an unstable sort decides which.</summary>
+    private const int MaxStablySortedTerms = 6;
+
     private static readonly Occurrence[] Stripped = [new(Occurrence.MaxPosition)];
 
     private int Length => vector.Lexemes.Sum(lexeme => Math.Max(1, lexeme.Occurrences.Length));
@@ -23,6 +27,7 @@ internal sealed class DocumentRanking(TsVector vector, TsQuery query, float[] we
     {
         if (vector.Lexemes is [] || query == TsQuery.Empty) return 0;
         var terms = query.Terms.DistinctBy(term => term.Text).OrderBy(term => term.Text, TsVector.Order).ToList();
+        if (query.Terms.Length > Math.Max(terms.Count, MaxStablySortedTerms)) RefuseAmbiguousTerms();
         var rank = terms.Count > 1 && query is TsQuery.Binary { Operator: not QueryOperator.Or } ? OfPairs(terms) : OfSingleTerms(terms);
         if (Has(RankNormalization.LogLength)) rank = (float)(rank / Math.Log(Length + 1, 2));
         if (Has(RankNormalization.Length)) rank /= Length;
@@ -58,6 +63,15 @@ internal sealed class DocumentRanking(TsVector vector, TsQuery query, float[] we
         distance is 0 or > MaxNearDistance ? 1e-30f : (float)(1 / (1.005 + (0.05 * Math.Exp((distance / 1.5) - 2))));
 
     private bool Has(RankNormalization option) => (normalization & option) != 0;
+
+    private void RefuseAmbiguousTerms()
+    {
+        foreach (var repeated in query.Terms.GroupBy(term => term.Text))
+        {
+            if (repeated.DistinctBy(term => term.IsPrefix).ToList() is [var one, var other] && OccurrencesOf(one).Count() != OccurrencesOf(other).Count())
+                throw PgError.NotServed("ts_rank of a long query that has a lexeme both with and without :*", "remove one of them, or use ts_rank_cd");
+        }
+    }
 
     private IEnumerable<Occurrence[]> OccurrencesOf(TsQuery.Term term)
     {

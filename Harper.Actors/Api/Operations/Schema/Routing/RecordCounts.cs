@@ -39,6 +39,7 @@ internal sealed class RecordCounts(bool isExact, Caller reader, Dictionary<(Data
             using var session = data!.Open(Node.HeldTo(caller.Rules) with { Seen = caller.Seen });
             try
             {
+                session.OpensUnpopulatedViews = true;
                 var access = session.Table(database.Name, table.Name, Grants.Read);
                 var (count, isCalm) = isExact ? (await session.CountAsync(access, new SearchQuery(null), cancellation).ConfigureAwait(false), true)
                     : await session.EstimateAsync(access, cancellation).ConfigureAwait(false);

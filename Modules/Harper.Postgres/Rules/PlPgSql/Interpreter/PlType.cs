@@ -6,6 +6,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="Sizing">Applies its length or precision.</param>
 internal readonly record struct PlType(PgType Type, Func<object, object?>? Sizing = null)
 {
+    private bool IsField { get; init; }
+
     public static PlType Resolve(PlVariable variable, PgCatalog catalog)
     {
         switch (variable.Type)
@@ -21,12 +23,12 @@ internal readonly record struct PlType(PgType Type, Func<object, object?>? Sizin
                 var path = ((PlTypeName.OfColumn)variable.Type).Path;
                 if (RowTypeOf(path[..^1], catalog) is not { } table || PlRows.IndexOf(table, path[^1]) is not (>= 0 and var index))
                     throw PgError.Syntax($"invalid type name \"{string.Join('.', path)}%TYPE\"");
-                return OfField(table, index);
+                return OfField(table, index) with { IsField = false };
         }
     }
 
     public static PlType OfField(PgType row, int index) =>
-        new(row.Fields[index].Type, row.Column?.Fields[index].Type is { Size: not null } sized ? SizingOf(sized) : null);
+        new(row.Fields[index].Type, row.Column?.Fields[index].Type is { Size: not null } sized ? SizingOf(sized) : null) { IsField = true };
 
     /// <summary>An assignment cast if there is one, and otherwise a conversion through text. A record takes the type of its value.</summary>
     public PlValue Convert(PlValue given, PgContext context)
@@ -34,7 +36,7 @@ internal readonly record struct PlType(PgType Type, Func<object, object?>? Sizin
         var (value, from) = given;
         if (Type == PgType.Record) return AsRecord(given);
         if (from == PgType.TriggerArguments && Type.Element is not null)
-            return Type.Oid == from.Oid ? given : throw PlTriggerVariables.LowerBoundLost("casting");
+            return Type.Oid == from.Oid && !IsField ? given : throw PlTriggerVariables.LowerBoundLost(IsField ? "storing" : "casting");
         if (from != Type && value is not null)
         {
             value = from.Form == PgForm.Record && Type.Form == PgForm.Record ? ConvertRow(given, context)

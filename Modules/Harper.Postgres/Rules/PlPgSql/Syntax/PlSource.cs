@@ -144,7 +144,7 @@ internal sealed class PlSource(string text, PlScope outermost) : IVariableResolv
         var isUncertain = Conflict == VariableConflict.Error
             && (variable.YieldsToColumns || (variable.Type.IsRow is null && (isRow || field is not null)));
         var parameter = new PgTerm.Parameter(at, NumberOf(new(variable, field, isUncertain || Conflict == VariableConflict.UseColumn)));
-        return isUncertain ? new PgTerm.Named(at, path) { Variable = parameter } : parameter;
+        return isUncertain ? new PgTerm.Named(at, path) { Variable = parameter, MayBeAmbiguous = !variable.YieldsToColumns } : parameter;
     }
 
     int IVariableResolver.Renumber(int at, int argument) => Scope.Find(new PgName($"${argument}")) is var (variable, _)
