@@ -62,6 +62,8 @@ TABLE account ORDER BY id
 CREATE TYPE spot AS (x int); CREATE TYPE shade AS ENUM ('dark')
 DO $$ DECLARE s spot := ROW(1); BEGIN RAISE INFO '%', (SELECT s.x FROM (SELECT 2 x) s); END $$
 DO $$ DECLARE s spot := ROW(1); BEGIN PERFORM s.* FROM (SELECT 2 x) s; END $$
-DO $$ DECLARE s spot := ROW(1); BEGIN RAISE INFO '%', (SELECT s.x + s.y FROM (SELECT 2 y) s); END $$
+DO $$ DECLARE s spot := ROW(1); BEGIN RAISE INFO '%', (SELECT s.x + y FROM (SELECT 2 y) s); END $$
 DO $$ DECLARE s shade; BEGIN RAISE INFO '%', (SELECT s.x FROM (SELECT 2 x) s); PERFORM s.* FROM (SELECT 2 x) s; END $$
 CREATE FUNCTION doubled_text(t text) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN t || t; END'; SELECT doubled_text('é' COLLATE "C")
+CREATE FUNCTION set_both() RETURNS int LANGUAGE plpgsql SET app.a = 'f' SET app.b = 'f' AS $$ BEGIN SET app.a = 'x'; SET LOCAL app.b = 'x'; RETURN 1; END $$
+SET app.a = 'o'; SET app.b = 'o'; SELECT set_both(); SHOW app.a; SHOW app.b

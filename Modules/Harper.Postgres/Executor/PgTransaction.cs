@@ -129,6 +129,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>Its writes would not meet the same modes if they ran again.</summary>
     public void SetConstraints(DeferredChecks deferred) => (_now, _repeated) = (_now with { Pending = Pending with { Deferred = deferred } }, null);
 
+    /// <summary>The settings without those of SET LOCAL.</summary>
+    public PgSettings SessionSettings => _now.Lasting;
+
     /// <summary>Returns an action that undoes all later changes of settings.</summary>
     public Action SaveSettings()
     {

@@ -58,6 +58,7 @@ internal sealed class RoutineRunner(PgSession session)
         var (pending, hadCallerWrites) = (_transaction.Pending, _transaction.HasUncheckedCallerWrites);
         var leavesRules = definer is not null && !caller.SuperUser;
         _transaction.HasUncheckedCallerWrites |= leavesRules && pending.Count > 0;
+        var sessionBefore = _transaction.SessionSettings;
         var changesStack = Depth % LevelsPerStack == 0;
         try
         {
@@ -77,7 +78,7 @@ internal sealed class RoutineRunner(PgSession session)
             if (leavesRules) _transaction.Define(DefinerWrites.Exempted(pending, _transaction.Pending));
             _transaction.TriggerState = trigger;
             if (definer is not null) Become(caller, before.CurrentUser);
-            if (routine.Settings is not []) Restore(routine, before);
+            if (routine.Settings is not []) Restore(routine, before, sessionBefore);
             _transaction.ForbidReplay();
             if (changesStack) await Task.Yield();
         }
@@ -174,9 +175,15 @@ internal sealed class RoutineRunner(PgSession session)
         _transaction.Set(settings => settings.AsUser(user), isLocal: true);
     }
 
-    private void Restore(RoutineDeclaration routine, PgSettings before)
+    private void Restore(RoutineDeclaration routine, PgSettings before, PgSettings sessionBefore)
     {
-        foreach (var (name, _) in routine.Settings) _transaction.Set(settings => settings.With(name, before.Find(name) ?? ""), isLocal: true);
+        foreach (var (name, _) in routine.Settings)
+        {
+            // A SET without LOCAL in the body outlasts the call.
+            var ofSession = _transaction.SessionSettings.Find(name);
+            var value = ofSession == sessionBefore.Find(name) ? before.Find(name) : ofSession;
+            _transaction.Set(settings => settings.With(name, value ?? ""), isLocal: true);
+        }
     }
 
     private sealed record Frame(RoutineDeclaration Routine, int Depth, StatementSnapshot? Snapshot, bool MayEndTransaction, bool HasOtherUser);

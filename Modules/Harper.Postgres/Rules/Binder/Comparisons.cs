@@ -90,6 +90,7 @@ internal sealed class Comparisons(PgScope scope)
 
     private Typed[] Alike(int at, string sign, Typed[] sides)
     {
+        if (Array.Exists(sides, side => side.Type == PgType.TriggerArguments)) throw PlTriggerVariables.LowerBoundLost("comparing");
         if (Array.Exists(sides, side => side.Type.Form == PgForm.Time)) sides = Array.ConvertAll(sides, new LooseValues(_statement).AsTime);
         var given = sides.Select(side => side.Offered).Distinct().ToArray();
         if (Array.Exists(given, one => one.Form == PgForm.Record)) return AlikeRows(at, sign, sides);
