@@ -68,16 +68,18 @@ public sealed class TemporaryAndMaterializedSpecs(Kennel kennel) : IClassFixture
         string[] report =
         [
             "psql", "-X", @"-c\dm *.*", @"-c\d report.sums", "-cTABLE report.sums ORDER BY 1", "-cTABLE best",
-            "-cSELECT count(*) FROM pg_matviews WHERE ispopulated",
+            "-cSELECT count(*) FROM pg_matviews WHERE ispopulated", "-cTABLE above_key", "-cTABLE stored_by_key",
         ];
         var expected = await pair.RunAsync(pair.Real, report);
         using var folder = new TemporaryFolder();
-        foreach (var (from, source, target) in new[] { (pair, pair.Ours, copy.Real), (copy, copy.Real, copy.Ours) })
+        var direct = await DatabasePair.CreateAsync(kennel, "restored_directly");
+        var routes = new[] { (pair, pair.Ours, copy, copy.Real), (copy, copy.Real, copy, copy.Ours), (pair, pair.Ours, direct, direct.Ours) };
+        foreach (var (from, source, to, target) in routes)
         {
             Assert.Equal("", await from.RunAsync(source, "pg_dump", "--file", folder.Below("dump.sql")));
-            var said = await copy.LoadAsync(target, folder.Below("dump.sql"), "--quiet");
+            var said = await to.LoadAsync(target, folder.Below("dump.sql"), "--quiet");
             Assert.False(said.Contains("ERROR", StringComparison.Ordinal), said);
-            DatabasePair.AssertSame(expected, await copy.RunAsync(target, report));
+            DatabasePair.AssertSame(expected, await to.RunAsync(target, report));
         }
     }
 

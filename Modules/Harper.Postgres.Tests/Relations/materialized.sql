@@ -64,3 +64,8 @@ BEGIN; DROP TABLE sales CASCADE; SELECT count(*) FROM pg_matviews; ROLLBACK
 BEGIN; DROP SCHEMA report CASCADE; SELECT count(*) FROM pg_matviews; ROLLBACK
 CREATE TYPE mood AS ENUM ('ok'); CREATE TABLE felt (id int, m mood); CREATE MATERIALIZED VIEW feelings AS TABLE felt
 DROP TYPE mood CASCADE; SELECT count(*) FROM pg_matviews
+-- A dump must add the primary key before the queries that rely on it.
+CREATE TABLE keyed (id int PRIMARY KEY, n varchar(5), price numeric(6, 2)); INSERT INTO keyed VALUES (1, 'a', 2)
+CREATE VIEW by_key AS SELECT id, n, price, count(*) FROM keyed GROUP BY id; CREATE VIEW above_key AS SELECT * FROM by_key
+CREATE MATERIALIZED VIEW stored_by_key AS SELECT id, n, count(*) FROM keyed GROUP BY id; CREATE VIEW only_key AS SELECT id FROM keyed GROUP BY id
+SELECT ev_class::regclass::text FROM pg_depend JOIN pg_rewrite r ON r.oid = objid JOIN pg_constraint c ON c.oid = refobjid WHERE conname = 'keyed_pkey' ORDER BY 1

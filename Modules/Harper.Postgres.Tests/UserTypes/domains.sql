@@ -88,3 +88,29 @@ ALTER TABLE many ADD COLUMN c code
 ALTER TABLE many ADD COLUMN d digit; SELECT sum(d) FROM many
 INSERT INTO many SELECT g, 9000 - g FROM generate_series(2000, 9000) g
 DROP TABLE many
+-- Defaults that read the session
+CREATE DOMAIN author AS text DEFAULT current_user; CREATE DOMAIN tenant AS text DEFAULT current_setting('app.u', true); CREATE DOMAIN xact AS bigint DEFAULT txid_current()
+CREATE TABLE logged (id int PRIMARY KEY, a author, t tenant, x xact)
+!CREATE TABLE signed (a text DEFAULT current_user)
+INSERT INTO logged VALUES (1) RETURNING a = current_user, t, x = txid_current()
+SET app.u = 'ann'
+INSERT INTO logged VALUES (2)
+INSERT INTO logged VALUES (3)
+INSERT INTO logged VALUES (4)
+SET app.u = 'bob'
+INSERT INTO logged VALUES (5)
+UPDATE logged SET t = DEFAULT WHERE id = 2
+ALTER TABLE logged ADD COLUMN later tenant
+SELECT id, a = current_user, t, later, (SELECT count(DISTINCT x) FROM logged) FROM logged ORDER BY id
+CREATE TABLE owners (t text PRIMARY KEY); CREATE TABLE owned (t tenant REFERENCES owners ON DELETE SET DEFAULT); INSERT INTO owners VALUES ('x'); INSERT INTO owned VALUES ('x')
+!DELETE FROM owners
+DROP TABLE logged, owned, owners
+-- Expressions and overloads that keep a domain
+CREATE TABLE mixed (d positive, i int); INSERT INTO mixed VALUES (1, 2)
+SELECT pg_typeof(coalesce(d, d)), pg_typeof(coalesce(d, i)), pg_typeof(ARRAY[d]), pg_typeof(ARRAY[d, i]), ARRAY[d]::text, pg_typeof(coalesce(d, d) - 1) FROM mixed
+CREATE FUNCTION which(positive) RETURNS int LANGUAGE sql AS 'SELECT 1'; CREATE FUNCTION which(int) RETURNS int LANGUAGE sql AS 'SELECT 2'
+SELECT which(d), which(i), which(1), which(d::int), which(1::positive) FROM mixed
+!SELECT which((SELECT d FROM mixed))
+CREATE FUNCTION caption(mixed) RETURNS int LANGUAGE sql AS 'SELECT $1.i'
+!SELECT m.caption FROM mixed m
+SELECT m.which FROM mixed m

@@ -66,7 +66,17 @@ internal sealed class TermLowering(PgScope scope)
     private OperationError Missing(PgTerm.Named named) =>
         named.Path[^1].Value is "ctid" or "xmin" or "xmax" or "cmin" or "cmax" or "tableoid" && scope.Names.Tables is not [] && !_statement.IsNarrowing
             ? PgError.NotServed($"the system column {named.Path[^1]}", "name a record by its key", named.At)
+            : named.Path is [var table, var name] && !_statement.IsNarrowing && IsFunctionOfRow(table, name, named.At)
+            ? PgError.NotServed("calling a function with column notation", $"write {name}({table})", named.At)
             : PgError.Of("42703", $"column \"{string.Join('.', named.Path)}\" does not exist", named.At);
+
+    private bool IsFunctionOfRow(PgName table, PgName name, int at)
+    {
+        var catalog = _statement.Context.Catalog;
+        if (!catalog.MayHaveRoutines || scope.FindTable([table], at) is not [{ Source: { } source }, ..]) return false;
+        return RoutineLookup.Named(catalog, [name])
+            .Exists(routine => routine.Declared.Inputs.ToList() is [var only] && routine.TypeOf(only.Type, catalog).Oid == source.RowType()?.Oid);
+    }
 
     /// <summary>A row that an outer join has not found is null, which only a column that is never null can tell.</summary>
     private Typed WholeRow(int at, List<ScopeColumn> columns)
@@ -171,7 +181,8 @@ internal sealed class TermLowering(PgScope scope)
         "row" => Row(at, [.. sides.Select((side, place) => new PgOutput($"f{place + 1}", side))]),
         "array" when Array.Exists(sides, side => side.Type.Element is not null) && _statement.Alike(sides, "ARRAY") is var arrays =>
             MatrixFunctions.Stack(_statement, at, arrays[0].Type, arrays),
-        "array" => _statement.Alike(sides, "ARRAY") is [var first, ..] items ? _statement.List(at, first.Type.Array, items)
+        "array" => _statement.Alike(sides, "ARRAY") is [var first, ..] items
+            ? _statement.List(at, first.Type.Array, items) with { Domain = CommonDomain(sides)?.ArrayOrNone }
             : throw PgError.Of("42P18", "cannot determine type of empty array", at),
         "[]" when sides[0].Type.Element is not null => _statement.Apply(at, sign, sides[0], _statement.Convert(sides[1], PgType.Int4, CastPlace.Assignment)),
         "in" => new Comparisons(scope).In(at, sides[0], sides[1..]),
@@ -182,6 +193,9 @@ internal sealed class TermLowering(PgScope scope)
         "~~" => _statement.Predicate(scope, sides, known => Like(at, known)),
         _ => Comparisons.Has(sign) ? new Comparisons(scope).Compare(at, sign, sides[0], sides[1]) : _statement.Apply(at, sign, sides),
     };
+
+    private static PgType? CommonDomain(Typed[] values) =>
+        values[0].Domain is { } domain && Array.TrueForAll(values, value => value.Domain?.Oid == domain.Oid) ? domain : null;
 
     private Typed Case(int at, Typed[] parts)
     {
@@ -211,7 +225,7 @@ internal sealed class TermLowering(PgScope scope)
         switch (name, arguments)
         {
             case ("coalesce", [_, ..]):
-                return FirstKnown(at, _statement.Alike(arguments, "COALESCE"));
+                return FirstKnown(at, _statement.Alike(arguments, "COALESCE")) with { Domain = CommonDomain(arguments) };
             case ("pg_typeof", [{ Domain: { } domain } value]):
                 return _statement.Compute(at, $"{name} {domain.Oid}", PgType.Regtype, _ => (double)domain.Oid, value);
             case ("nullif", [var value, var other]):

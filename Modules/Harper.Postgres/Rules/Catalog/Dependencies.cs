@@ -3,7 +3,7 @@ using Harper.Core.Schema;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>The rows of <c>pg_depend</c>. Tools find the sequence of a column by them, and <c>pg_dump</c> the order of its statements.</summary>
-internal sealed class Dependencies(PgCatalog catalog)
+internal sealed class Dependencies(PgCatalog catalog, PgContext context)
 {
     /// <summary>The oids of the tables that list each kind of object.</summary>
     public const int Types = 1247, Relations = 1259, Defaults = 2604, Constraints = 2606, Schemas = 2615, Rules = 2618;
@@ -38,7 +38,7 @@ internal sealed class Dependencies(PgCatalog catalog)
         PgUserType.Check check => [Row(check, Automatic, check.Owner)],
         PgTable { IsMaterializedView: true } table => Of(MaterializedViews.ViewOf(table, catalog)!),
         PgTable table => [InSchema(table), .. OnColumnTypes(table), .. OfRowType(table)],
-        PgView view => [InSchema(view), .. OnColumnTypes(view), .. OfRowType(view), .. OfRule(view)],
+        PgView view => [InSchema(view), .. OnColumnTypes(view), .. OfRowType(view), .. OfRule(view), .. OnPrimaryKeys(view)],
         PgSequence sequence => [InSchema(sequence), .. OnOwner(sequence)],
         PgDefault value => [Row(value, Automatic, value.Table, value.Number), .. OnSequence(value)],
         PgIndex { IsConstraint: false } index => OnColumns(index, Automatic, index.Table, index.Declared.Reads),
@@ -81,6 +81,13 @@ internal sealed class Dependencies(PgCatalog catalog)
            from number in read.DeclaredColumns.Where(one => source.Columns.Contains(one.Column.Name)).Select(one => one.Number).DefaultIfEmpty()
            select new object?[] { Rules, view.Oid, 0, Relations, read.Oid, number, Normal },
     ];
+
+    /// <summary>A dump must add a primary key before a query that relies on it in GROUP BY.</summary>
+    private IEnumerable<object?[]> OnPrimaryKeys(PgView view) =>
+        from table in ViewPrinter.TablesGroupedByKey(view, context).Select(name => Beside(view, name)).OfType<PgTable>()
+        from index in table.Indexes
+        where index.IsPrimary
+        select new object?[] { Rules, view.Oid, 0, Constraints, new PgConstraint.Key(index).Oid, 0, Normal };
 
     private IEnumerable<object?[]> OnOwner(PgSequence sequence)
     {

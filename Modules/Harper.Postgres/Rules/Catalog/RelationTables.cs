@@ -81,7 +81,8 @@ internal static class RelationTables
         new("pg_attrdef", "*oid *adrelid *adnum:int2 *adbin:text",
             all => all.Catalog.Objects.OfType<PgDefault>().Select(one => Row(one.Oid, one.Table.Oid, one.Number, ExpressionTree.Of(one))))
         { Oid = Dependencies.Defaults },
-        new("pg_depend", "*classid *objid *objsubid:int4 *refclassid *refobjid *refobjsubid:int4 *deptype:char", all => new Dependencies(all.Catalog).Rows),
+        new("pg_depend", "*classid *objid *objsubid:int4 *refclassid *refobjid *refobjsubid:int4 *deptype:char",
+            all => new Dependencies(all.Catalog, all).Rows),
         new("pg_description", "*objoid *classoid *objsubid:int4 *description:text", all => Comments(all.Catalog).Where(row => row[^1] is not null)),
     ];
 

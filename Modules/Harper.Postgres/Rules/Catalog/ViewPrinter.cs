@@ -29,6 +29,24 @@ internal static class ViewPrinter
             : $" SELECT * FROM ({query}) AS {PgNames.Quoted(view.Name)} {PgNames.Listed(names)};";
     }
 
+    /// <summary>The stored names of the tables whose primary key lets the view select columns that are not in GROUP BY.</summary>
+    public static IEnumerable<string> TablesGroupedByKey(PgView view, PgContext context)
+    {
+        if (!view.Declared.Query.Contains("group", StringComparison.OrdinalIgnoreCase)) return [];
+        List<RelationUse> uses = [];
+        try
+        {
+            Lower(view, context, uses);
+        }
+        catch (OperationError error) when (error.Sql is { State: PgError.NotServedState or "55000" })
+        {
+            // A view that cannot be read must not make pg_depend unreadable.
+            return [];
+        }
+
+        return uses.Where(use => use.NeedsPrimaryKey).Select(use => use.Name).Distinct();
+    }
+
     /// <summary>Only lowering tells a table from a name of WITH. It gets a catalog of its own, since it takes no samples of the tables.</summary>
     private static Lowered? Lower(PgView view, PgContext context, List<RelationUse> uses)
     {

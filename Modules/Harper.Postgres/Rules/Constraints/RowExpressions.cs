@@ -108,6 +108,7 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
 
     private Compiled Compile(TableDeclaration table, string expression, ColumnType? type, Placeholders? placeholders)
     {
+        if (SessionDefaults.FunctionIn(expression) is { } function) throw SessionDefaults.Unavailable(function);
         var run = new SqlRun(host, new SqlText(""), 0) { IsTyped = true, Session = Context };
         var (lowering, read) = (new PgLowering(Context, run, [], []) { Placeholders = placeholders }, new List<PgColumn>());
         List<ScopeColumn> columns = [.. table.Columns.Select(column => new ScopeColumn(column.Name, at => Use(column, at)))];

@@ -33,7 +33,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     }
 
     /// <summary>The column with this default, or with the sequence that it draws from.</summary>
-    public ColumnDeclaration WithDefault(ColumnDeclaration column, PgExpression? value)
+    public ColumnDeclaration WithDefault(ColumnDeclaration column, PgExpression? value, bool isOfDomain = false)
     {
         column = column with { Default = null, Sequence = null, InheritsDefault = null };
 
@@ -45,7 +45,11 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
             return column with { Sequence = SequenceFor(column, sequence) };
         var sequences = new StoredText(value.Text).Sequences.Select(one => one.Token).ToList();
         var draws = PartsOf(value.Term).Count(part => part is PgTerm.Function { Name: "nextval" });
-        RefuseUnstorable(value, "DEFAULT expression", mayDraw: draws == sequences.Count && table.Placement.IsByCluster);
+        RefuseUnstorable(value, "DEFAULT expression", mayDraw: draws == sequences.Count && table.Placement.IsByCluster, isDefault: true);
+
+        // Release 0.3.0 would compute it without the session. A domain or a function requires storage format 15, which excludes that release.
+        if (!isOfDomain && SessionDefaults.FunctionIn(value.Text) is { } function)
+            throw PgError.NotServed($"{function} in the default of a column", "call it in a SQL function, or in the default of a domain", value.At);
         foreach (var token in sequences) draft.Require(PgKind.Sequence, PathOf(token.Value));
         if (PartsOf(value.Term).OfType<PgTerm.Named>().FirstOrDefault() is { } other)
             throw PgError.Of(PgError.NotServedState, "cannot use column reference in DEFAULT expression", other.At);
@@ -141,14 +145,14 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     public static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name));
 
     /// <param name="mayDraw">It may call <c>nextval</c>.</param>
-    private static void RefuseUnstorable(PgExpression expression, string place, bool mayDraw = false)
+    private static void RefuseUnstorable(PgExpression expression, string place, bool mayDraw = false, bool isDefault = false)
     {
         foreach (var part in PartsOf(expression.Term).Where(part => !(mayDraw && part is PgTerm.Function { Name: "nextval" })))
         {
             if (part is PgTerm.Nested) throw PgError.Of(PgError.NotServedState, $"cannot use subquery in {place}", part.At);
             if (part is PgTerm.Parameter parameter) throw PgError.Of("42P02", $"there is no parameter ${parameter.Number}", part.At);
             if (part is PgTerm.Star) throw PgError.NotServed($"a whole row in a {place}", at: part.At);
-            if (part is PgTerm.Function call && NeedsSession(call.Name))
+            if (part is PgTerm.Function call && NeedsSession(call.Name) && !(isDefault && SessionDefaults.Allows(call.Name)))
                 throw PgError.NotServed($"{call.Name} within a {place}", at: part.At);
         }
     }

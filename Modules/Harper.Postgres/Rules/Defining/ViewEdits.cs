@@ -182,6 +182,12 @@ internal sealed class ViewEdits(SchemaDraft draft)
         }
     }
 
+    /// <summary>The length in a cast does not reach a view that reads it from another view, such as a placeholder view of <c>pg_dump</c>.</summary>
+    private bool HasLostModifier(ViewDeclaration view, ColumnType before, ColumnType after) =>
+        !before.HasDomain && after == PgColumnTypes.Of(PgColumnTypes.TypeOf(before, draft.Database))
+        && view.Reads.Any(source =>
+            draft.Schema.View(source.Name)?.Columns.Any(column => column.Type == before && source.Columns.Contains(column.Name)) == true);
+
     /// <summary>Other views rely on its columns, so it can only get more of them.</summary>
     private ViewDeclaration Replacing(ViewDeclaration view)
     {
@@ -190,7 +196,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
         foreach (var (before, after) in old.Columns.Zip(view.Columns))
         {
             if (before.Name != after.Name) throw PgError.Of("42P16", $"cannot change name of view column \"{before.Name}\" to \"{after.Name}\"");
-            if (before.Type != after.Type)
+            if (before.Type != after.Type && !HasLostModifier(view, before.Type, after.Type))
                 throw PgError.Of("42P16", $"cannot change data type of view column \"{before.Name}\" from {before.Type} to {after.Type}");
 
             // Release 0.3.0 recorded no collation for the columns of a view.

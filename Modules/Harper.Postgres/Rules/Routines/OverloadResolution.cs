@@ -56,6 +56,23 @@ internal sealed class OverloadResolution(PgTerm.Function call, PgType[] given, P
         return left.FindAll(one => Array.TrueForAll(one.Types, type => IsImplicit(known, type))) is [var only] ? [only] : left;
     }
 
+    /// <summary>Chooses among overloads that have the same base types. Only an exact match decides, because some expressions lose their domain.</summary>
+    public List<Overload> ByDomains(List<Overload> best, Typed[] arguments)
+    {
+        if (best.Count < 2 || !best.TrueForAll(one => !one.IsExpanded && one.Types.SequenceEqual(best[0].Types))) return best;
+        var differing = Enumerable.Range(0, given.Length).Where(index => best.DistinctBy(one => DeclaredType(one, index).Oid).Count() > 1).ToList();
+        if (!differing.Exists(index => best.Exists(one => DeclaredType(one, index).HasDomain))) return best;
+        var exact = best.FindAll(one => Enumerable.Range(0, given.Length).All(index => DeclaredType(one, index).Oid == arguments[index].DeclaredType.Oid));
+        return exact is not [] && differing.TrueForAll(HasKnownType) ? exact
+            : throw PgError.NotServed($"choosing among overloads of {call.Name} that differ only in domains", "cast each argument", call.At);
+
+        bool HasKnownType(int index) => arguments[index].Domain is not null || call.Arguments[index] is PgTerm.Constant or PgTerm.Cast
+            || (call.Arguments[index] is PgTerm.Named && arguments[index].Origin is { Column.Attribute.Column.HasDomain: false });
+    }
+
+    private PgType DeclaredType(Overload overload, int index) =>
+        overload.Routine is { } routine ? routine.TypeOf(routine.Declared.Parameters[overload.Parameters[index]].Type, catalog) : overload.Types[index];
+
     private static bool IsImplicit(PgType from, PgType to) => from.Form == PgForm.Record && to.Form == PgForm.Record
         ? to == PgType.Record || !from.IsComposite || from.Oid == to.Oid
         : PgCasts.PlaceOf(from, to) == CastPlace.Implicit;
