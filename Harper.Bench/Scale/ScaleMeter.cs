@@ -53,7 +53,8 @@ internal sealed class ScaleMeter
         var (elapsedMs, stallMs) = (running.Result.TotalMilliseconds / operations, Math.Round(bystander.LongestWait.TotalMilliseconds));
         var figures = new ScaleFigures(name, Math.Round(cpuMs, 3), Math.Round(elapsedMs, 3), peak, stallMs, bystander.Failures, disk?.Invoke());
         Record?.Invoke(figures);
-        Console.WriteLine($"| {name} | {Target.Name} | {cpuMs:n3} ms | {elapsedMs:n3} ms | {peak >> 20:n0} MiB | {ScalePart.StallOf(figures)} | {figures.Disk} |");
+        Console.WriteLine($"| {name} | {Target.Name} | {cpuMs:n3} ms | {elapsedMs:n3} ms | {peak >> 20:n0} MiB "
+            + $"| {ScalePart.StallOf(figures)} | {figures.Disk} |");
 
         TimeSpan Timed()
         {

@@ -27,8 +27,9 @@ internal sealed class SqlLanguage : IRoutineLanguage
             foreach (var step in steps)
             {
                 var givesResult = ++number == steps.Length && call.Routine.Result != PgType.Void;
-                var rows = await (session is null ? OpenInlineAsync(step, values, call.Context) : OpenAsync(step, values, call, session))
-                    .ConfigureAwait(false);
+                var rows = session is null
+                    ? await OpenInlineAsync(step, values, call.Context).ConfigureAwait(false)
+                    : await OpenAsync(step, values, call, session).ConfigureAwait(false);
                 await using (rows.ConfigureAwait(false)) result = await ReadAsync(rows, call, givesResult).ConfigureAwait(false);
             }
 

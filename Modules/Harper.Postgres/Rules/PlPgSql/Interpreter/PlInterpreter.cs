@@ -109,7 +109,9 @@ internal sealed partial class PlInterpreter(PlRoutine routine, RoutineCall call,
         }
 
         _initialized = null;
-        var jump = await (block.Handlers is { } handlers ? GuardedAsync(block.Body, handlers) : RunAsync(block.Body)).ConfigureAwait(false);
+        var jump = block.Handlers is { } handlers
+            ? await GuardedAsync(block.Body, handlers).ConfigureAwait(false)
+            : await RunAsync(block.Body).ConfigureAwait(false);
         return jump is Exit exit && exit.Target == block.Scope ? null : jump;
     }
 
