@@ -91,7 +91,8 @@ DROP TABLE many
 -- Defaults that read the session
 CREATE DOMAIN author AS text DEFAULT current_user; CREATE DOMAIN tenant AS text DEFAULT current_setting('app.u', true); CREATE DOMAIN xact AS bigint DEFAULT txid_current()
 CREATE TABLE logged (id int PRIMARY KEY, a author, t tenant, x xact)
-!CREATE TABLE signed (a text DEFAULT current_user)
+CREATE TABLE signed (a text DEFAULT current_user, t text DEFAULT current_setting('app.u', true))
+INSERT INTO signed DEFAULT VALUES RETURNING a = current_user, t
 INSERT INTO logged VALUES (1) RETURNING a = current_user, t, x = txid_current()
 SET app.u = 'ann'
 INSERT INTO logged VALUES (2)

@@ -11,7 +11,7 @@ internal static partial class NewerBuiltIns
         + "enum_range factorial family gen_random_bytes get_byte hashtext hashtextextended hmac host isfinite json_object json_strip_nulls jsonb_object "
         + "jsonb_path_match jsonb_pretty justify_days justify_hours justify_interval make_timestamptz masklen min_scale overlaps overlay regexp_count "
         + "regexp_instr regexp_substr scale set_byte sha224 sinh tanh to_number trim_array uuid_generate_v1 uuid_generate_v1mc uuid_generate_v3 "
-        + "uuid_generate_v5 uuid_nil uuidv4 uuidv7").Split(' ').ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+        + "uuid_generate_v5 uuid_nil uuidv4 uuidv7 current_setting txid_current").Split(' ').ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     /// <inheritdoc cref="Declaration.ExtendedFeature"/>
     public static string? FeatureOf(TableDeclaration table) => table.Expressions.Select(expression => expression.Text)
@@ -36,7 +36,8 @@ internal static partial class NewerBuiltIns
     [GeneratedRegex(
         """
         \be'(\\.|[^'\\])*' | '[^']*' | "[^"]*" | (?<tag>\$\w*\$).*?\k<tag> | --[^\n]* | /\*.*?\*/ | @\? | \b(?<call>\w+)\s*\(
-        | (?<syntax>(::|\bas\s)\s*(bit|jsonpath|timetz|time\s+with)\b | \bcurrent_time\b | @@ | \barray\s*\[\s*\[)
+        | (?<syntax>(::|\bas\s)\s*(bit|jsonpath|timetz|time\s+with)\b | \bcurrent_time\b | @@ | \barray\s*\[\s*\[
+            | (?<![.$])\b(current_user|session_user|current_role|user)\b(?!\$))
         """,
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace | RegexOptions.Singleline)]
     private static partial Regex Part();

@@ -33,7 +33,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     }
 
     /// <summary>The column with this default, or with the sequence that it draws from.</summary>
-    public ColumnDeclaration WithDefault(ColumnDeclaration column, PgExpression? value, bool isOfDomain = false)
+    public ColumnDeclaration WithDefault(ColumnDeclaration column, PgExpression? value)
     {
         column = column with { Default = null, Sequence = null, InheritsDefault = null };
 
@@ -46,10 +46,6 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         var sequences = new StoredText(value.Text).Sequences.Select(one => one.Token).ToList();
         var draws = PartsOf(value.Term).Count(part => part is PgTerm.Function { Name: "nextval" });
         RefuseUnstorable(value, "DEFAULT expression", mayDraw: draws == sequences.Count && table.Placement.IsByCluster, isDefault: true);
-
-        // Release 0.3.0 would compute it without the session. A domain or a function requires storage format 15, which excludes that release.
-        if (!isOfDomain && SessionDefaults.FunctionIn(value.Text) is { } function)
-            throw PgError.NotServed($"{function} in the default of a column", "call it in a SQL function, or in the default of a domain", value.At);
         foreach (var token in sequences) draft.Require(PgKind.Sequence, PathOf(token.Value));
         if (PartsOf(value.Term).OfType<PgTerm.Named>().FirstOrDefault() is { } other)
             throw PgError.Of(PgError.NotServedState, "cannot use column reference in DEFAULT expression", other.At);

@@ -137,7 +137,7 @@ internal sealed class UserTypeEdits(SchemaDraft draft)
     private string? DefaultOf(DomainDeclaration domain, PgExpression? value)
     {
         var table = TableOf(domain);
-        var column = new TableTerms(draft, table).WithDefault(table.Columns[0], value, isOfDomain: true);
+        var column = new TableTerms(draft, table).WithDefault(table.Columns[0], value);
         return column.MayDraw ? throw PgError.NotServed("nextval in the default of a domain", "give the column that default") : column.Default;
     }
 }
