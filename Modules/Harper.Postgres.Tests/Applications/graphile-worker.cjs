@@ -29,7 +29,8 @@ const steps = {
     await utils.addJob('record', { number: -2 }, { jobKey: 'removed' });
     await query("SELECT graphile_worker.remove_job('removed')");
     for (let first = 5; first <= count; first += 100) {
-      const sql = "SELECT graphile_worker.add_job('record', json_build_object('number', n)) FROM generate_series($1::int, $2::int) n";
+      const spec = "('record', json_build_object('number', n), null, null, null, null, null, null)::graphile_worker.job_spec";
+      const sql = `SELECT count(*) FROM graphile_worker.add_jobs(ARRAY(SELECT ${spec} FROM generate_series($1::int, $2::int) n))`;
       await query(sql, first, Math.min(first + 99, count));
     }
   },

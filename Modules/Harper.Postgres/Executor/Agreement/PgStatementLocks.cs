@@ -214,9 +214,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         {
             rows = rows.FindAll(row => !HasIntents(row));
             if (rows is []) return rows;
-            var taken = await _locks.TakeFreeAsync(first.Database, [.. rows.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation)
-                .ConfigureAwait(false);
-            rows = [.. rows.Where((_, place) => taken[place])];
+            rows = await TakeFreeAsync(rows).ConfigureAwait(false);
             if (rows.Exists(HasIntents))
             {
                 _locks.ReleaseTo(depth);
@@ -237,6 +235,24 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         }
 
         return Stopwatch.GetElapsedTime(began) < LongWait ? rows : throw new RestartException(RestartReason.LongWait);
+
+        // A row that has changed during the statement was locked during it, so SKIP LOCKED may pass it. After a restart, the workers of a
+        // busy queue would only meet the next such row.
+        async Task<List<object?[]>> TakeFreeAsync(List<object?[]> candidates)
+        {
+            for (var isRepeated = false; candidates is not []; isRepeated = true)
+            {
+                var isTaken = await _locks.TakeFreeAsync(first.Database, [.. candidates.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation)
+                    .ConfigureAwait(false);
+                List<object?[]> taken = [.. candidates.Where((_, place) => isTaken[place])];
+                if (taken is [] && isRepeated) break;
+                if (most > 1 || candidates.Count == 1 || _transaction.Isolation is not null || !HasChangedRows(taken.SelectMany(LocksOf))) return taken;
+                _locks.ReleaseTo(depth);
+                candidates = [.. candidates.Except(taken).Where(row => !HasChangedRows(LocksOf(row)))];
+            }
+
+            throw new RestartException(RestartReason.RowChanged);
+        }
 
         bool HasIntents(object?[] row) => _transaction.IntentWaits.FindBlocker(first.Database, LocksOf(row)) is not null;
 
