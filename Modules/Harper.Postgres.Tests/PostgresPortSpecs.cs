@@ -557,7 +557,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Theory]
-    [InlineData("CREATE OR REPLACE TEMP VIEW v AS SELECT 1", "CREATE OR REPLACE TEMP VIEW is")]
+    [InlineData("CREATE OR REPLACE AGGREGATE a (int) (sfunc = f, stype = int)", "CREATE OR REPLACE AGGREGATE is")]
     [InlineData("CREATE UNIQUE INDEX ON dog (name)", "defining \"dog\" by SQL")]
     [InlineData("REASSIGN OWNED BY a TO b", "REASSIGN OWNED")]
     [InlineData("SELECT 1 INTO t", "SELECT INTO")]
