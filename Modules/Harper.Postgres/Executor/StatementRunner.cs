@@ -80,7 +80,6 @@ internal sealed class StatementRunner(PgSession session)
         _transaction.Isolation?.Admit(_transaction.Pending);
         _transaction.Locks.RefuseLost();
         session.Routines.RefuseInStableFunction(prepared.Statement);
-        if (prepared.Statement is PgDefinition && _transaction.HasUnfinishedWrite) throw OuterStatement.DdlWithinWrite();
         return prepared.Statement is Read or (Write and not CopyIn) or Execute or Show or Explain
             ? RunAsync(prepared, _ => values, isLast: false, cancellation) : RunUtilityAsync(prepared, values, cancellation);
     }

@@ -20,7 +20,7 @@ internal sealed class OuterStatement(PgSession session, CancellationToken cancel
     /// <summary>The rows of the current attempt of a write. A volatile function sees them, and adds its own.</summary>
     public PgRecords? Writes { get; set; }
 
-    public static OperationError DdlWithinWrite() =>
+    private static OperationError DdlWithinWrite() =>
         PgError.NotServed("DDL in a function that an INSERT, UPDATE or DELETE calls", "call the function with SELECT");
 
     public void BeginAttempt()
