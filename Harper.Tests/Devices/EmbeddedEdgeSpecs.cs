@@ -16,6 +16,7 @@ public sealed class EmbeddedEdgeSpecs
     {
         using var folder = new TemporaryFolder();
         await using var hub = new LocalNode($"{Loopback.TakePrefix()}.2", ("REPLICATION_PORT", "null"), ("REPLICATION_SECUREPORT", "9933"));
+        hub.GiveKey();
         await hub.StartAndWaitAsync();
         await hub.CallAsync(new { operation = "create_table", table = "Order", primary_key = "id" });
         await hub.CallAsync(new { operation = "insert", table = "Order", records = Shops.Select(shop => new { id = shop, shop, count = 1 }) });

@@ -40,6 +40,7 @@ public sealed class Kennel : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        TestNode.GiveKey(Node.Folder.Below("hdb"));
         await Node.StartAsync();
         Assert.Equal("404 Not found", await Node.AskAsync("/graphql?query={__typename}"));
         var config = "graphql: true\ngraphqlSchema:\n  files: schema.graphql\njsResource:\n  files: resources.js\n";

@@ -24,6 +24,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     public async Task Npgsql_with_Dapper_should_do_the_same_with_a_process()
     {
         await using var node = new HostProcess(Loopback.TakePrefix() + ".1", ("POSTGRES_SECUREPORT", "5433"));
+        node.GiveKey();
         await UseDapperAsync(await node.StartAndWaitAsync());
     }
 
