@@ -86,7 +86,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var history = new DeploymentHistory(Path.Combine(config.RootPath, "deployments", ".history"), config.Get<long>(ConfigCatalogue.KeptPayloadSize), time, _log);
         Families =
         [
-            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls, history, node.Cluster.Missed, leases),
+            new DeployOperations(_deployments, _store, Stage, trust, others, databases, _rolls, history, node.Cluster.Missed, tables, leases),
             new HistoryOperations(history, trust),
             new ComponentFileOperations(_deployments, _store, trust),
             new ComponentStatus(_deployments, others),

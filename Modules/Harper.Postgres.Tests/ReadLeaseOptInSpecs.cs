@@ -77,11 +77,35 @@ public sealed class ReadLeaseOptInSpecs(Regions regions) : IClassFixture<Regions
         var (leader, follower, _) = await regions.RolesAsync();
         await leader.CallAsync(Deployment(readLeases: "false", replicated: true));
         for (var attempt = 0; attempt < 2; attempt++)
+        {
             Assert.Contains(follower.Address, await ErrorOfAsync(leader, Deployment(readLeases: "true", replicated: false)));
+
+            // A successful opt-in of another table says nothing about this one.
+            await Kennel.CreateAsync(leader, _table + attempt, "id:Int", "\"consistency\": \"cluster\",");
+            await regions.Nodes.UntilInStepAsync();
+            await leader.CallAsync(new { operation = "set_read_leases", table = _table + attempt, enabled = true, replicated = true });
+        }
+
         var repeat = new { operation = "set_read_leases", table = _table, enabled = true, replicated = false };
         Assert.Contains(follower.Address, await ErrorOfAsync(leader, repeat));
         Assert.Null(await ErrorOfAsync(leader, repeat with { replicated = true }));
         Assert.True(IsLeased(follower));
+    }
+
+    [Fact]
+    public async Task A_later_deployment_should_warn_about_an_unreachable_node()
+    {
+        var (leader, away, _) = await regions.RolesAsync();
+        await leader.CallAsync(Deployment(readLeases: "true", replicated: true));
+
+        regions.Nodes.CutOff(away);
+        var (status, body) = await leader.RunAsync(Deployment(readLeases: "true", replicated: false));
+        regions.Nodes.MendAll();
+        await regions.Nodes.UntilInStepAsync();
+        await regions.RolesAsync();
+
+        Assert.Equal(200, status);
+        Assert.Contains(away.Address, body.GetProperty("warnings").GetRawText());
     }
 
     private static async Task<string?> ErrorOfAsync(PgProbe probe, string sql) =>

@@ -22,7 +22,7 @@ namespace Harper.Host.Components.Operations;
 /// <param name="stage">Makes a place for the files of a deployment, given how long each program may take.</param>
 internal sealed class DeployOperations(
     Deployments deployments, ComponentStore store, Func<TimeSpan, StagedPackage> stage, PeerTrust trust, OtherNodes others, IDatabaseDirectory databases, RollingRestart rolls,
-    DeploymentHistory history, MissedChanges missed, ReadLeaseOptIn leases) : IOperationFamily
+    DeploymentHistory history, MissedChanges missed, ComponentTables tables, ReadLeaseOptIn leases) : IOperationFamily
 {
     private const int UsualInstallMs = 300_000;
 
@@ -41,7 +41,7 @@ internal sealed class DeployOperations(
     {
         var check = new FieldCheck(call.Fields);
         var needsAll = check.Flag("ignore_replication_errors") == false;
-        var leasedBefore = leases.ConfirmedTables();
+        var leasedBefore = leases.LeasedTables();
         Answer answer;
         try
         {
@@ -52,7 +52,8 @@ internal sealed class DeployOperations(
             return new Answer($"Nothing was done here: {refusal.Message}") { Skipped = true };
         }
 
-        if (call.Caller.Node is null) await leases.ConfirmSinceAsync(leasedBefore, cancellation).ConfigureAwait(false);
+        if (call.Caller.Node is null)
+            answer = await ConfirmLeasesAsync(check.Project(AddressOf(check)?.Name), answer, leasedBefore, cancellation).ConfigureAwait(false);
         string[] failed = [.. (answer.Replicated ?? []).Where(peer => $"{peer["status"]}" == DeploymentRecord.Failed).Select(peer => $"{peer["node"]} ({peer["reason"]})")];
         return needsAll && failed is not []
             ? throw new OperationError(500, $"Deployment {answer.DeploymentId} runs on this node, but not on {string.Join(", ", failed)}. Deploy again when that is mended")
@@ -65,9 +66,18 @@ internal sealed class DeployOperations(
     /// </summary>
     private static bool FailsAtV5(OperationCall call) => call.Caller.Node is not null && call.Fields.Has("_deploymentId") && !call.Fields.Flag("ignore_replication_errors");
 
+    private static PackageAddress? AddressOf(FieldCheck check) => check.Optional("package") is { Length: > 0 } written ? PackageAddress.Parse(written) : null;
+
+    private async Task<Answer> ConfirmLeasesAsync(string name, Answer answer, List<(DatabaseName, TableName)> leasedBefore, CancellationToken cancellation)
+    {
+        var declared = tables.Running.Where(one => one.Component == name).Select(one => (one.Table.Database, one.Table.Spec.Name));
+        var warnings = await leases.ConfirmDeploymentAsync(declared, leasedBefore, cancellation).ConfigureAwait(false);
+        return warnings is [] ? answer : answer with { Warnings = [.. answer.Warnings ?? [], .. warnings] };
+    }
+
     private async Task<Answer> DeployAndRecordAsync(OperationCall call, FieldCheck check, CancellationToken cancellation)
     {
-        var address = check.Optional("package") is { Length: > 0 } written ? PackageAddress.Parse(written) : null;
+        var address = AddressOf(check);
         var (name, restart, command, timeout) = (check.Project(address?.Name), RestartOf(check), check.Optional("install_command"), check.Count("install_timeout", 1));
         check.Throw();
         var change = ChangeOf(name, call);

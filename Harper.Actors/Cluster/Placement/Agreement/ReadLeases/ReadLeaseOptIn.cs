@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
@@ -19,13 +18,7 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
 
     private static readonly TimeSpan PeerDeadline = TimeSpan.FromSeconds(20), ArrivalDeadline = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<DatabaseName, bool> _lastConfirmationFailed = new();
-
-    /// <summary>The leased tables, except where a confirmation has failed, so that a repeated deployment asks the members again.</summary>
-    public List<(DatabaseName Database, TableName Table)> ConfirmedTables() =>
-        LeasedTables().FindAll(one => !_lastConfirmationFailed.GetValueOrDefault(one.Database));
-
-    private List<(DatabaseName Database, TableName Table)> LeasedTables() =>
+    public List<(DatabaseName Database, TableName Table)> LeasedTables() =>
     [
         .. from database in agreed.Parts.Databases.All
            from table in ReadLeaseOption.TablesOf(database.Engine.Catalog)
@@ -40,20 +33,30 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
     /// <exception cref="OperationError">502. The setting stays.</exception>
     public async Task ConfirmAsync(DatabaseName database, IEnumerable<TableName> tables, CancellationToken cancellation)
     {
-        var request = new { Operation, Database = database.Value, Tables = tables.Select(table => table.Value).ToList() };
-        var failures = await AskAllAsync(request, cancellation).ConfigureAwait(false);
-        _lastConfirmationFailed[database] = failures is not null;
-        if (failures is null) return;
-        var message = $"The change is stored, but read leases in '{database}' are not confirmed by {failures}. "
-            + "Each of these nodes can serve stale reads until its describe_table shows read_leases";
-        throw new OperationError(502, message).As(WriteCase.Committed);
+        var failures = await AskAllAsync(RequestFor(database, tables), cancellation).ConfigureAwait(false);
+        if (failures.Count > 0) throw NotConfirmed(database, failures);
     }
 
-    /// <summary>The same for all tables that have opted in since a call of <see cref="ConfirmedTables"/>.</summary>
-    public async Task ConfirmSinceAsync(List<(DatabaseName Database, TableName Table)> before, CancellationToken cancellation)
+    /// <summary>
+    /// Confirms the leased tables of every deployment, because it may be the retry of one that failed after it had stored the setting.
+    /// If it turns no leases on, an unreachable member only causes a warning, so that an application can be updated during an outage.
+    /// </summary>
+    /// <returns>The warnings.</returns>
+    public async Task<List<string>> ConfirmDeploymentAsync(
+        IEnumerable<(DatabaseName Database, TableName Table)> declared, List<(DatabaseName, TableName)> leasedBefore, CancellationToken cancellation)
     {
-        foreach (var added in LeasedTables().Except(before).GroupBy(one => one.Database, one => one.Table))
-            await ConfirmAsync(added.Key, added, cancellation).ConfigureAwait(false);
+        var warnings = new List<string>();
+        foreach (var tables in LeasedTables().Intersect(declared).GroupBy(one => one.Database, one => one.Table))
+        {
+            var failures = await AskAllAsync(RequestFor(tables.Key, tables), cancellation).ConfigureAwait(false);
+            if (failures.Count == 0) continue;
+            var error = NotConfirmed(tables.Key, failures);
+            var optsIn = tables.Any(table => !leasedBefore.Contains((tables.Key, table)));
+            if (optsIn || failures.Exists(failure => failure.Error.Answered)) throw error;
+            warnings.Add(error.Message);
+        }
+
+        return warnings;
     }
 
     /// <summary>Called before a SQL opt-in, which may be the retry of one that failed after it had stored its setting.</summary>
@@ -62,8 +65,7 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
         if (ReadLeaseOption.TablesOf(database.Engine.Catalog).IsEmpty) return;
 
         // Without a list of tables a peer catches up with the leader, which brings it every setting that SQL has made.
-        var request = new { Operation, Database = database.Name.Value, Tables = Array.Empty<string>() };
-        await RequireAllNodesAsync(request, cancellation).ConfigureAwait(false);
+        await RequireAllNodesAsync(RequestFor(database.Name, []), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>At a peer. Returns when it serves none of the tables without a lease.</summary>
@@ -82,10 +84,27 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
         bool LacksSetting(TableName one) => database.Engine.Catalog.Find(one) is not null && !IsLeased(one);
     }
 
+    private static object RequestFor(DatabaseName database, IEnumerable<TableName> tables) =>
+        new { Operation, Database = database.Value, Tables = tables.Select(table => table.Value).ToList() };
+
+    private static OperationError NotConfirmed(DatabaseName database, List<Failure> failures)
+    {
+        var message = $"The change is stored, but read leases in '{database}' are not confirmed by {Describe(failures)}. "
+            + "Each of these nodes can serve stale reads until its describe_table shows read_leases";
+        return new OperationError(502, message).As(WriteCase.Committed);
+    }
+
+    private static string Describe(List<Failure> failures)
+    {
+        var rest = failures.Count > MostNamedNodes ? $" and {failures.Count - MostNamedNodes} more" : "";
+        return string.Join(", ", failures.Take(MostNamedNodes).Select(failure => $"{failure.Node} ({failure.Reason})")) + rest;
+    }
+
     private async Task RequireAllNodesAsync(object request, CancellationToken cancellation)
     {
-        if (await AskAllAsync(request, cancellation).ConfigureAwait(false) is not { } failures) return;
-        throw OperationError.Bad($"Nothing was changed, because read leases must be turned on at every node, and cannot be at {failures}. "
+        var failures = await AskAllAsync(request, cancellation).ConfigureAwait(false);
+        if (failures.Count == 0) return;
+        throw OperationError.Bad($"Nothing was changed, because read leases must be turned on at every node, and cannot be at {Describe(failures)}. "
             + "Start, upgrade or remove each of these nodes first");
     }
 
@@ -101,16 +120,14 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
         }
     }
 
-    /// <summary>Returns the nodes that have failed with their reasons, or null.</summary>
-    private async Task<string?> AskAllAsync(object request, CancellationToken cancellation)
+    private async Task<List<Failure>> AskAllAsync(object request, CancellationToken cancellation)
     {
         var others = agreed.Parts.Others;
         await others.Ready.WaitAsync(cancellation).ConfigureAwait(false);
-        var failures = (await Task.WhenAll(others.All.Select(AskAsync)).ConfigureAwait(false)).OfType<string>().ToList();
-        var rest = failures.Count > MostNamedNodes ? $" and {failures.Count - MostNamedNodes} more" : "";
-        return failures.Count == 0 ? null : string.Join(", ", failures.Take(MostNamedNodes)) + rest;
+        var results = await Task.WhenAll(others.All.Select(AskAsync)).ConfigureAwait(false);
+        return [.. results.OfType<Failure>()];
 
-        async Task<string?> AskAsync(NodeName peer)
+        async Task<Failure?> AskAsync(NodeName peer)
         {
             try
             {
@@ -119,8 +136,13 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
             }
             catch (PeerCallException failure)
             {
-                return $"{peer} ({(failure.SaysUnknown(Operation) ? "it runs Harper, or a version before 0.4.0" : failure.Message)})";
+                return new Failure(peer, failure);
             }
         }
+    }
+
+    private sealed record Failure(NodeName Node, PeerCallException Error)
+    {
+        public string Reason => Error.SaysUnknown(Operation) ? "it runs Harper, or a version before 0.4.0" : Error.Message;
     }
 }
