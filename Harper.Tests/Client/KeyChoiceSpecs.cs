@@ -9,6 +9,7 @@ namespace Harper.Tests.Client;
 
 /// <summary>A key that a program has chosen is kept, one that it has not set is generated, and a table that it has is used as it is.</summary>
 [Collection(nameof(ClientNode))]
+[Slow]
 public sealed class KeyChoiceSpecs(ClientNode node)
 {
     [Theory, InlineData(Way.Network), InlineData(Way.InProcess)]

@@ -2,11 +2,13 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Harper.Host.CommandLine;
 using Harper.Tests.Components;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.CommandLine;
 
 /// <summary>A file with a clear shape loads by itself. Any other gets a note, whose options work as they are printed.</summary>
+[Slow]
 public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandNode>
 {
     private const string Features = "{'features':[{'type':'Feature','id':7,'properties':{'id':'x','type':'city'},'geometry':{'type':'Point'}},"

@@ -14,6 +14,7 @@ using Xunit;
 namespace Harper.Tests.Devices;
 
 /// <summary>What one node answers to a device (ADR 37). ProductModelSpecs has what happens between nodes.</summary>
+[Slow]
 public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFixture<DeviceRoundSpecs.Shared>
 {
     private static readonly string[] Paths = ["Note", "Seat", "Guarded", "None"];

@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Links;
 
 /// <summary>Proves pauses, limits and compression between whole nodes, over a network in memory.</summary>
+[Slow]
 public sealed class LinkClusterSpecs : ClusterSpecBase
 {
     [Fact]

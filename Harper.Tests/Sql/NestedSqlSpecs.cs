@@ -10,6 +10,7 @@ namespace Harper.Tests.Sql;
 /// <summary>
 /// Proves that sub-selects, WITH, set operations and windows keep to roles, transactions and bounds, and that their cost grows with the rows.
 /// </summary>
+[Slow]
 public sealed class NestedSqlSpecs(ShopFixture shop) : IClassFixture<ShopFixture>
 {
     /// <summary>May do everything with the names and cities of buyers and the names of staff, and nothing with sales.</summary>

@@ -18,6 +18,7 @@ namespace Harper.Tests.V5;
 /// A whole node of ours and a scripted one of v5 (<see cref="V5Node"/>), step by step: what v5 waits for, what would make it copy again and again, and what it writes that 4.7 does not.
 /// Proves rules 13, 14, 16, 18, 21 and 24 towards v5.
 /// </summary>
+[Slow]
 public sealed class V5StepSpecs : ClusterSpecBase
 {
     private const string V5 = "127.0.0.5", Here = "127.0.0.9", Other = "127.0.0.10";
@@ -313,7 +314,6 @@ public sealed class V5StepSpecs : ClusterSpecBase
     }
 
     [Fact]
-    [Slow]
     public async Task Directions_of_an_introduction_by_v5_should_be_the_callers_own()
     {
         var peer = new V5Node(V5).Listen(Network);

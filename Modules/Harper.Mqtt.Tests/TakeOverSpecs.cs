@@ -11,6 +11,7 @@ using static Harper.Tests.Mqtt.MqttProbe;
 namespace Harper.Tests.Mqtt;
 
 /// <summary>What a connection leaves behind on one node, and what comes after it on another: wills, and the jobs of shared subscriptions.</summary>
+[Slow]
 public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<BrokerClusterSpecs.Pair>
 {
     [Theory]
@@ -51,7 +52,6 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Slow]
     public async Task A_will_that_went_out_while_its_node_was_cut_off_should_give_way_to_what_the_successor_had_published(bool restarts)
     {
         var name = $"cut-{restarts}";
@@ -156,7 +156,6 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     }
 
     [Fact]
-    [Slow]
     public async Task An_heir_that_has_not_heard_of_a_third_workers_end_should_not_pass_over_jobs_for_good()
     {
         using var far = await ConnectAsync(pair.A.Address);
@@ -178,7 +177,6 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     }
 
     [Fact]
-    [Slow]
     public async Task The_jobs_of_workers_whose_node_has_stopped_should_go_to_workers_of_another_node_each_once()
     {
         using var writer = await ConnectAsync(pair.B.Address);
@@ -233,7 +231,6 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     }
 
     [Fact]
-    [Slow]
     public async Task A_subscriber_that_moves_should_not_end_with_a_write_that_has_lost_against_one_that_it_had()
     {
         await HearAtFirstNodeAsync("crossed");
@@ -246,7 +243,6 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Slow]
     public async Task A_subscriber_that_moves_to_a_node_which_lags_should_get_again_only_the_records_that_it_was_shown_outdated(bool subscribesAgain)
     {
         var name = $"lagging-{subscribesAgain}";
@@ -271,7 +267,6 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Slow]
     public async Task A_subscriber_that_is_away_when_its_lagging_node_catches_up_should_get_the_outdated_record_again_at_any_node(bool returns)
     {
         var name = $"away-{returns}";

@@ -8,6 +8,7 @@ using static Harper.Tests.Postgres.PgProbe;
 namespace Harper.Tests.Postgres;
 
 /// <summary>Administrative changes and failed logins leave one line each, at the default log level.</summary>
+[Slow]
 public sealed class AuditSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
     private const string Secret = "a-long-and-secret-phrase";

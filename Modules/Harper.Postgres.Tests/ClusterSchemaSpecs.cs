@@ -11,13 +11,13 @@ using Xunit;
 namespace Harper.Tests.Postgres;
 
 /// <summary>What SQL declares, on nodes that were away or join later (ADR 35).</summary>
+[Slow]
 public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
 {
     private List<LocalNode> Nodes => voters.Nodes;
 
     [Fact]
     [Sampled]
-    [Slow]
     public async Task A_node_that_was_away_and_one_that_joins_should_get_every_change_of_schema_with_its_rows()
     {
         var rows = SampledAttribute.Share(6000);
@@ -69,7 +69,6 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
-    [Slow]
     public async Task Operations_should_rename_an_attribute_of_their_own_tables_on_every_node_and_leave_declared_ones_alone()
     {
         await RunAsync(Nodes[0], "CREATE TABLE kept (id int PRIMARY KEY, n int)");
@@ -87,7 +86,6 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
-    [Slow]
     public async Task A_comparison_should_cover_the_declarations_and_heal_a_declared_table()
     {
         await RunAsync(Nodes[0], "CREATE DATABASE checked");

@@ -1,4 +1,5 @@
 using Harper.Tests.V5;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Core.Replication;
@@ -7,6 +8,7 @@ namespace Harper.Tests.Core.Replication;
 /// Proves rule 26 beside originals, for the limits in docs/reference/originals.md: each happens, the comparison of records finds it, and writing the record anew
 /// mends it.
 /// </summary>
+[Slow]
 public sealed class AlarmedLossSpecs : MixedScenes
 {
     [Theory]
