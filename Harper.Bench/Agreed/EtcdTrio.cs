@@ -19,7 +19,7 @@ internal sealed class EtcdTrio : IDecidingTrio
     {
         Directory.CreateDirectory(folder);
         if (Addresses.FirstOrDefault(address => StatusOf(address) is not null) is { } taken)
-            throw new BenchFailure($"an etcd answers on {taken} already: end it");
+            throw new BenchFailure($"an etcd listens on {taken} already: end it");
         var cluster = string.Join(',', Addresses.Select(address => $"{address}=http://{address}:2380"));
         foreach (var address in Addresses)
         {

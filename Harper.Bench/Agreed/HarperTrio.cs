@@ -48,7 +48,7 @@ internal sealed class HarperTrio : IDecidingTrio
         using var content = new ByteArrayContent(json) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
         using var answer = await _http.PutAsync(new Uri($"http://{_nodes[node].Rest}/Seat/{key}"), content).ConfigureAwait(false);
         if (answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.PreconditionFailed) return answer.IsSuccessStatusCode;
-        throw new BenchFailure($"the node answered {(int)answer.StatusCode}: {await answer.Content.ReadAsStringAsync().ConfigureAwait(false)}");
+        throw new BenchFailure($"the node responded {(int)answer.StatusCode}: {await answer.Content.ReadAsStringAsync().ConfigureAwait(false)}");
     }
 
     public void Dispose()

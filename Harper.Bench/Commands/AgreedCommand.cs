@@ -18,7 +18,7 @@ internal static class AgreedCommand
     private static readonly Option<string> Etcd = new("--etcd") { Description = "The program of etcd", DefaultValueFactory = _ => "etcd" };
     private static readonly Option<int> Seconds = new("--seconds") { Description = "How long each row lasts", DefaultValueFactory = _ => 4 };
 
-    public static Command Create() => new("agreed", "Conditional writes to an agreed table on three nodes, beside three nodes of etcd") { Etcd, Seconds };
+    public static Command Create() => new("agreed", "Strongly consistent conditional writes on three nodes, against etcd") { Etcd, Seconds };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -29,7 +29,7 @@ internal static class AgreedCommand
         {
             using var ours = new HarperTrio(settings.Build(Console.WriteLine), Path.Combine(folder, "ours"));
             using var theirs = new EtcdTrio(etcd, Path.Combine(folder, "etcd"));
-            Console.WriteLine($"| Clients | this system | etcd {version} |\n|---|---|---|");
+            Console.WriteLine($"| Clients | Harper for .NET | etcd {version} |\n|---|---|---|");
             foreach (var clients in Clients)
             {
                 for (var written = 0; written < WarmingWrites * settings.Trial;) written += Run(ours, clients, time).Answers.Count;
@@ -51,7 +51,7 @@ internal static class AgreedCommand
     }
 
     private static string Cell(AgreedFigures figures) =>
-        $"{figures.PerSecond:n0} a second, p50 {figures.Answers.P50:0.0} ms, p99 {figures.Answers.P99:0.0} ms, CPU {figures.CpuMicroseconds:n0} µs";
+        $"{figures.PerSecond:n0} per second, p50 {figures.Answers.P50:0.0} ms, p99 {figures.Answers.P99:0.0} ms, CPU {figures.CpuMicroseconds:n0} µs";
 
     private static AgreedFigures Median(IEnumerable<AgreedFigures> turns) => turns.OrderBy(turn => turn.PerSecond).ElementAt(Turns / 2);
 

@@ -16,21 +16,21 @@ internal static class BenchCommands
 
     private static readonly Option<string?> Docs = new("--docs") { Description = "Where benchmarks.md and the folder of results and plots are written: docs/reference of this checkout", Recursive = true };
     private static readonly Option<string?> Ours = new("--ours") { Description = "A folder with the harper.dll to be measured; without it this checkout is published, compiled ahead of time", Recursive = true };
-    private static readonly Option<bool> Resume = new("--resume") { Description = "Go on with the last run of this command: what it has measured is not measured again", Recursive = true };
+    private static readonly Option<bool> Resume = new("--resume") { Description = "Resume the last run of this command, skipping its completed measurements", Recursive = true };
 
     private static readonly Option<double> Trial = new("--trial")
     {
-        Description = "Share of all records, for example 0.01: to see that everything works; the figures mean nothing", DefaultValueFactory = _ => 1, Recursive = true,
+        Description = "Multiplies the record counts; use 0.01 for a smoke test", DefaultValueFactory = _ => 1, Recursive = true,
     };
 
     public static Command Create()
     {
-        var root = new RootCommand("Measures this system and the original side by side. Without a command: run.") { Folder, Docs, Ours, Resume, Trial };
+        var root = new RootCommand("Measures Harper for .NET and Harper side by side. Without a command: run.") { Folder, Docs, Ours, Resume, Trial };
         root.Subcommands.Add(Runs(AllCommand.Create(), AllCommand.Execute));
         root.Subcommands.Add(Run());
-        root.Subcommands.Add(Simple("ceilings", "The limits of this machine, each part of the way alone", CeilingsCommand.Execute));
-        root.Subcommands.Add(Simple("sockets", "The limit of small requests alone: bare sends and receives", CeilingsCommand.ExecuteSockets));
-        root.Subcommands.Add(Simple("report", "Makes the page and its plots anew from all results; measures nothing", Remake));
+        root.Subcommands.Add(Simple("ceilings", "Baselines of this machine: fsync, RocksDB, WebSockets and HTTP", CeilingsCommand.Execute));
+        root.Subcommands.Add(Simple("sockets", "The baseline for small requests over plain sockets", CeilingsCommand.ExecuteSockets));
+        root.Subcommands.Add(Simple("report", "Regenerates the page and its charts from the stored results", Remake));
         root.Subcommands.Add(Loop("commit-loop", "The committer over the store, nothing else", CommitLoop.Execute));
         root.Subcommands.Add(Loop("copy-loop", "A copy and a catch-up without sockets and actors, stage by stage", CopyLoop.Execute));
         root.Subcommands.Add(Rivals());
@@ -57,7 +57,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Rest());
         root.Subcommands.Add(Tls());
         root.Subcommands.Add(Runs(BucketCommand.Create(), BucketCommand.Execute));
-        root.Subcommands.Add(Simple("rules", "Reads by key and a thousand subscribers under rules by row", RulesCommand.Execute));
+        root.Subcommands.Add(Simple("rules", "Reads by key and a thousand subscribers with row-level security", RulesCommand.Execute));
         return Runs(root, parse => RunCommand.Execute(new RunOptions(Settings(parse), [], false, 3, false)));
     }
 
@@ -70,12 +70,12 @@ internal static class BenchCommands
 
     private static Command Run()
     {
-        var names = new Argument<string[]>("rows") { Description = $"Rows to run, all without any: {string.Join(", ", Rows.RowNames.All)}", Arity = ArgumentArity.ZeroOrMore };
+        var names = new Argument<string[]>("rows") { Description = $"Rows to run, all by default: {string.Join(", ", Rows.RowNames.All)}", Arity = ArgumentArity.ZeroOrMore };
         var quick = new Option<bool>("--quick") { Description = "Half the records, two rounds: about 20 minutes for everything" };
-        var rounds = new Option<int?>("--rounds") { Description = "How often both systems are measured, in alternation (3, quick 2)" };
-        var ours = new Option<bool>("--ours-only") { Description = "Leave the original out" };
-        var restarts = new Option<int?>("--restarts") { Description = "Restarts of each system; without it 100 of this one and 12 of the original" };
-        var command = new Command("run", "The main table: both systems in alternation; writes docs/reference/benchmarks.md after every row") { names, quick, rounds, ours, restarts };
+        var rounds = new Option<int?>("--rounds") { Description = "How often both systems are measured, in turn (3, quick 2)" };
+        var ours = new Option<bool>("--ours-only") { Description = "Skip Harper" };
+        var restarts = new Option<int?>("--restarts") { Description = "Restarts of each system; by default 100 of Harper for .NET and 12 of Harper" };
+        var command = new Command("run", "Compares throughput, memory and startup with Harper; writes docs/reference/benchmarks.md after every row") { names, quick, rounds, ours, restarts };
         return Runs(command, parse => RunCommand.Execute(new RunOptions(
             Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(quick), parse.GetValue(rounds) ?? (parse.GetValue(quick) ? 2 : 3),
             parse.GetValue(ours), parse.GetValue(restarts))));
@@ -83,10 +83,10 @@ internal static class BenchCommands
 
     private static Command Rivals()
     {
-        var names = new Argument<string[]>("names") { Description = "Rows and systems to measure, such as single-4 or PostgreSQL; all without any", Arity = ArgumentArity.ZeroOrMore };
-        var rounds = new Option<int>("--rounds") { Description = "How often each system is measured, in alternation", DefaultValueFactory = _ => 3 };
+        var names = new Argument<string[]>("names") { Description = "Rows and systems to measure, such as single-4 or PostgreSQL; all by default", Arity = ArgumentArity.ZeroOrMore };
+        var rounds = new Option<int>("--rounds") { Description = "How often each system is measured, in turn", DefaultValueFactory = _ => 3 };
         var rate = new Option<double?>("--rate") { Description = "Inserts per second that stand for PostgreSQL's highest rate in visible-10 to visible-60" };
-        var command = new Command("rivals", "Single inserts, reads and batches beside the original and other replicated databases") { names, rounds, rate };
+        var command = new Command("rivals", "Single inserts, reads and batches against Harper and other replicated databases") { names, rounds, rate };
         return Runs(command, parse =>
             RivalsCommand.Execute(Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(rounds), parse.GetValue(rate)));
     }
@@ -102,9 +102,9 @@ internal static class BenchCommands
     {
         var before = new Argument<string>("before") { Description = "Folder with the harper.dll of one build, or a revision of this repository" };
         var after = new Argument<string>("after") { Description = "The same of the other" };
-        var rows = new Option<string[]>("--rows") { Description = $"Rows to compare; without it {string.Join(", ", GateCommand.Usual)}", AllowMultipleArgumentsPerToken = true };
+        var rows = new Option<string[]>("--rows") { Description = $"Rows to compare; by default {string.Join(", ", GateCommand.Usual)}", AllowMultipleArgumentsPerToken = true };
         var rounds = new Option<int>("--rounds") { Description = "How often each build is measured", DefaultValueFactory = _ => 5 };
-        var command = new Command("gate", "Compares two builds in alternation and says which figures moved more than noise; exit code 1 when one became worse") { before, after, rows, rounds };
+        var command = new Command("gate", "Compares two builds in turn and reports significant changes; exits with 1 on a regression") { before, after, rows, rounds };
         return Runs(command, parse => GateCommand.Execute(
             AsideFromPage(parse), parse.GetValue(before)!, parse.GetValue(after)!, parse.GetValue(rows) ?? [], parse.GetValue(rounds)));
     }
@@ -112,14 +112,14 @@ internal static class BenchCommands
     private static Command Latency()
     {
         var seconds = new Option<int>("--seconds") { Description = "How long each load lasts", DefaultValueFactory = _ => LatencyCommand.DefaultSeconds };
-        var command = new Command("latency", "Answers and visibility at 10, 30, 60 and 90 % of the highest load") { seconds };
+        var command = new Command("latency", "Latency and replication lag at 10, 30, 60 and 90% of peak throughput") { seconds };
         return Runs(command, parse => LatencyCommand.Execute(Settings(parse), Math.Max(1, parse.GetValue(seconds))));
     }
 
     private static Command Growth()
     {
         var names = Bench.Growth.GrowthCurve.All.Select(curve => curve.Name);
-        var curves = new Argument<string[]>("curves") { Description = $"Curves to draw, all without any: {string.Join(", ", names)}", Arity = ArgumentArity.ZeroOrMore };
+        var curves = new Argument<string[]>("curves") { Description = $"Curves to draw, all by default: {string.Join(", ", names)}", Arity = ArgumentArity.ZeroOrMore };
         var rows = new Option<long>("--max-rows") { Description = "How far the table grows", DefaultValueFactory = _ => 20_000_000 };
         var command = new Command("growth", "What growing data, records, indexes, backlogs and clusters do to throughput and memory") { curves, rows };
         return Runs(command, parse => GrowthCommand.Execute(Settings(parse), parse.GetValue(curves) ?? [], parse.GetValue(rows)));
@@ -127,10 +127,10 @@ internal static class BenchCommands
 
     private static Command Rest()
     {
-        var rounds = new Option<int>("--rounds") { Description = "How often both systems are measured, in alternation", DefaultValueFactory = _ => 3 };
-        var ours = new Option<bool>("--ours-only") { Description = "Leave the original out" };
+        var rounds = new Option<int>("--rounds") { Description = "How often both systems are measured, in turn", DefaultValueFactory = _ => 3 };
+        var ours = new Option<bool>("--ours-only") { Description = "Skip Harper" };
         var scripts = new Option<bool>("--javascript") { Description = "Call a resources.js instead of tables" };
-        var command = new Command("rest", "Reads, queries and writes over the data port: both systems in alternation, beside the smallest answer of the same server") { rounds, ours, scripts };
+        var command = new Command("rest", "Reads, queries and writes over REST, compared with Harper") { rounds, ours, scripts };
         return Runs(command, parse => RestCommand.Execute(Settings(parse), parse.GetValue(rounds), parse.GetValue(ours), parse.GetValue(scripts)));
     }
 
@@ -139,7 +139,7 @@ internal static class BenchCommands
         var names = new Argument<string[]>("rows") { Description = "Rows to run; without any dynamic-1000, typed-1000, single-4", Arity = ArgumentArity.ZeroOrMore };
         var rounds = new Option<int>("--rounds") { Description = "How often each kind of socket is measured", DefaultValueFactory = _ => 3 };
         var built = new Option<bool>("--build-output") { Description = "Measure the build beside this program instead of publishing first" };
-        var command = new Command("tls", "Rows over plain and over secure sockets between the nodes, in alternation") { names, rounds, built };
+        var command = new Command("tls", "Replication throughput with and without TLS") { names, rounds, built };
         return Runs(command, parse => TlsCommand.Execute(parse.GetValue(names) ?? [], parse.GetValue(rounds), parse.GetValue(built), parse.GetValue(Folder)!));
     }
 

@@ -85,7 +85,7 @@ internal static class BucketCommand
         pair.ClientA.Run("""{"operation":"set_bucket","url":"none"}""");
         JoinRun.Run(pair, table, records, figures);
         Console.WriteLine($"copy of {records:n0} records from a peer: {records / figures.CopyRate:n1} s, "
-            + $"{(figures.CopyCpuFrom + figures.CopyCpuTo) * records / 1e6:n1} s of processor");
+            + $"{(figures.CopyCpuFrom + figures.CopyCpuTo) * records / 1e6:n1} s of CPU");
     }
 
     private static string Restore(BenchPair pair, string url, BenchTable table, TableDigest expected)
@@ -100,10 +100,10 @@ internal static class BucketCommand
         using var restore = Process.Start(start)!;
         var said = restore.StandardOutput.ReadToEnd();
         restore.WaitForExit();
-        var seconds = $"{watch.Elapsed.TotalSeconds:n1} s, {CpuOfEndedChildren() - cpu:n1} s of processor";
+        var seconds = $"{watch.Elapsed.TotalSeconds:n1} s, {CpuOfEndedChildren() - cpu:n1} s of CPU";
         node.Start();
         using var client = new BenchClient(node.Operations);
-        return TableDigest.Read(client, table) == expected ? seconds : throw new BenchFailure($"the restored records differ: no figure\n{said}");
+        return TableDigest.Read(client, table) == expected ? seconds : throw new BenchFailure($"the restored records differ\n{said}");
     }
 
     private static string Begin(BenchPair pair)

@@ -47,7 +47,7 @@ internal static class GateCommand
         }
 
         Recording.End(recorder, settings);
-        Console.WriteLine(movements.Any(movement => movement.Worse) ? "WORSE" : recorder.Failures > 0 ? "INCOMPLETE" : "no figure became worse");
+        Console.WriteLine(movements.Any(movement => movement.Worse) ? "WORSE" : recorder.Failures > 0 ? "INCOMPLETE" : "no regressions");
         return movements.Any(movement => movement.Worse) || recorder.Failures > 0 ? 1 : 0;
     }
 
@@ -75,18 +75,18 @@ internal static class GateCommand
         foreach (var row in RowSpec.All.Select(row => row.Name))
         {
             if (Of($"{row} replicated records/s", true, row, result => result.Throughput?.Replicated) is { } rate) yield return rate;
-            if (Of($"{row} CPU of both, us/record", false, row, result => result.Throughput is { } figures ? figures.CpuA + figures.CpuB : null) is { } cpu) yield return cpu;
+            if (Of($"{row} CPU of both nodes, µs/record", false, row, result => result.Throughput is { } figures ? figures.CpuA + figures.CpuB : null) is { } cpu) yield return cpu;
         }
 
         foreach (var row in Further.Select(row => row.Name))
         {
             if (Of($"{row} records/s", true, row, result => result.Rival?.PerSecond) is { } rate) yield return rate;
-            if (Of($"{row} CPU of both, us/record", false, row, result => result.Rival?.CpuMicroseconds) is { } cpu) yield return cpu;
+            if (Of($"{row} CPU of both nodes, µs/record", false, row, result => result.Rival?.CpuMicroseconds) is { } cpu) yield return cpu;
         }
 
-        if (Of("acknowledged p50, ms", false, RowNames.Visible, result => result.Others?.Acknowledged?.P50) is { } acknowledged) yield return acknowledged;
-        if (Of("visible p50, ms", false, RowNames.Visible, result => result.Others?.Visible?.P50) is { } visible) yield return visible;
-        if (Of("visible p99, ms", false, RowNames.Visible, result => result.Others?.Visible?.P99) is { } tail) yield return tail;
+        if (Of("insert latency p50, ms", false, RowNames.Visible, result => result.Others?.Acknowledged?.P50) is { } acknowledged) yield return acknowledged;
+        if (Of("replication lag p50, ms", false, RowNames.Visible, result => result.Others?.Visible?.P50) is { } visible) yield return visible;
+        if (Of("replication lag p99, ms", false, RowNames.Visible, result => result.Others?.Visible?.P99) is { } tail) yield return tail;
         if (Of("first start, s", false, RowNames.Start, result => result.Others?.FirstStartSeconds) is { } start) yield return start;
         if (Of("memory when idle, MB", false, RowNames.MemoryIdle, result => result.Others?.IdleMegabytes) is { } idle) yield return idle;
         if (Of("memory after 200,000 records, MB", false, RowNames.Memory200K, result => result.Others?.MegabytesAfter200K) is { } used) yield return used;
@@ -101,5 +101,5 @@ internal static class GateCommand
     }
 
     private static string Describe(Movement movement) => string.Create(CultureInfo.InvariantCulture,
-        $"{movement.Figure,-40} {movement.Before,12:n1} -> {movement.After,12:n1}  {movement.Change,8:+0.0%;-0.0%}  noise {movement.Noise:0.0%}  {movement.Verdict}");
+        $"{movement.Figure,-44} {movement.Before,12:n1} -> {movement.After,12:n1}  {movement.Change,8:+0.0%;-0.0%}  noise {movement.Noise:0.0%}  {movement.Verdict}");
 }

@@ -12,24 +12,24 @@ internal static class JoinsCommand
 
     private static readonly Argument<string[]> Names = new("queries")
     {
-        Description = "Numbers of queries, or whole SELECT statements with an order; all without any",
+        Description = "Numbers of queries, or whole SELECT statements with an order; all by default",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private static readonly Option<double[]> Scales =
-        new("--scale") { Description = "1 is six million lines of orders, or 200,000 credits; may be repeated; without it 0.05 and 0.5, or else 1" };
+        new("--scale") { Description = "1 is six million lines of orders, or 200,000 credits; may be repeated; by default 0.05 and 0.5, or else 1" };
     private static readonly Option<bool> Films = new("--films") { Description = "Instead 30 joins over films, people and credits, through PostgreSQL's port" };
-    private static readonly Option<bool> Shop = new("--shop") { Description = "Instead 20 queries of mappers, over tables that CREATE TABLE has made" };
+    private static readonly Option<bool> Shop = new("--shop") { Description = "Instead 20 typical ORM queries, over strongly consistent tables" };
     private static readonly Option<string[]> Sides = new Option<string[]>("--side")
     {
-        Description = "Measure only this system, and show the kept figures of the others; may be repeated",
+        Description = "Measure only the named system, and show the saved results of the others; may be repeated",
         DefaultValueFactory = _ => AllSides,
     }.AcceptOnlyFromAmong(AllSides);
     private static readonly Option<int> Rounds = new("--rounds") { Description = "Runs of each query after its first", DefaultValueFactory = _ => 5 };
     private static readonly Option<bool> Keep = new("--keep") { Description = "Leave the loaded tables and the figures in the folder, for the next run" };
-    private static readonly Option<bool> Spread = new("--spread") { Description = "Three nodes in place of one, with two copies of each large table" };
+    private static readonly Option<bool> Spread = new("--spread") { Description = "Shard each large table across three nodes, with two replicas" };
 
     public static Command Create() =>
-        new("joins", "The CPU of 22 queries derived from TPC-H beside PostgreSQL and DuckDB, with answers compared")
+        new("joins", "The CPU of 22 queries derived from TPC-H against PostgreSQL and DuckDB, checking that the results match")
         { Names, Scales, Films, Shop, Sides, Rounds, Keep, Spread };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
@@ -58,7 +58,7 @@ internal static class JoinsCommand
             : all.ElementAtOrDefault(int.TryParse(name, out var number) ? number - 1 : -1)
             ?? throw new BenchFailure($"there is no query '{name}': take 1 to {all.Length}"));
         var isSpread = parse.GetValue(Spread);
-        if (isSpread && set.IsMadeBySql) throw new BenchFailure("CREATE TABLE makes no spread tables: leave out --spread");
+        if (isSpread && set.IsMadeBySql) throw new BenchFailure("this suite's tables cannot be sharded: leave out --spread");
         var runs = Array.ConvertAll(AllSides, side => new TradeRun(Path.Combine(folder, isSpread && side == "ours" ? "spread" : side)));
         Func<string, ITradeSide>[] starts =
         [
@@ -68,7 +68,7 @@ internal static class JoinsCommand
         foreach (var (side, run, start) in AllSides.Zip(runs, starts).Where(each => parse.GetValue(Sides)!.Contains(each.First)))
         {
             if (side == "duckdb" && set.IsThroughPort) continue;
-            if (side == "duckdb" && Tool.Run("duckdb", "-version") is null) Console.WriteLine("DuckDB is left out: put its program duckdb on the PATH");
+            if (side == "duckdb" && Tool.Run("duckdb", "-version") is null) Console.WriteLine("DuckDB is skipped: put its program duckdb on the PATH");
             else run.Measure(start, tables, statements, Math.Max(1, parse.GetValue(Rounds)));
         }
 
@@ -79,7 +79,7 @@ internal static class JoinsCommand
 
     private static int Print(double scale, IEnumerable<(string Name, TradeFigure?[] Sides)> queries)
     {
-        Console.WriteLine($"\n| ms of CPU, scale {scale} | rows | first time | this system | PostgreSQL | DuckDB | ratio | kB between nodes |");
+        Console.WriteLine($"\n| CPU time in ms, scale {scale} | rows | first run | Harper for .NET | PostgreSQL | DuckDB | ratio | kB between nodes |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|");
         var (ratios, wrong) = (new List<(double? Postgres, double? Duck)>(), 0);
         foreach (var (name, sides) in queries)
@@ -89,11 +89,11 @@ internal static class JoinsCommand
             ratios.Add((ours?.Later / postgres?.Later, ours?.Later / duck?.Later));
             wrong += differs ? 1 : 0;
             Console.WriteLine($"| {name} | {ours?.Rows.Length} | {ours?.First:0} | {ours?.Later:0.0} | {postgres?.Later:0.0} | {duck?.Later:0.0} | "
-                + $"{ratios[^1].Postgres:0.00}{(differs ? ", ANOTHER ANSWER" : "")} | {ours?.Bytes / 1000} |");
+                + $"{ratios[^1].Postgres:0.00}{(differs ? ", DIFFERENT RESULT" : "")} | {ours?.Bytes / 1000} |");
         }
 
         Console.WriteLine($"\nGeometric mean {Mean(ratios.Select(one => one.Postgres)):0.00} of PostgreSQL's, worst {ratios.Max(one => one.Postgres):0.00}; "
-            + $"{Mean(ratios.Select(one => one.Duck)):0.00} of DuckDB's; {wrong} with another answer.");
+            + $"{Mean(ratios.Select(one => one.Duck)):0.00} of DuckDB's; {wrong} with a different result.");
         return wrong;
     }
 

@@ -7,7 +7,7 @@ namespace Harper.Bench.Commands;
 /// <summary>Prints the rate of a copy and the bytes of a record, over a link without delay and over a far one.</summary>
 internal static class LinkCommand
 {
-    private static readonly Option<int> RoundTrip = new("--round-trip") { Description = "Of the far link, in milliseconds", DefaultValueFactory = _ => 150 };
+    private static readonly Option<int> RoundTrip = new("--round-trip") { Description = "The added latency, in milliseconds", DefaultValueFactory = _ => 150 };
     private static readonly Option<int> Rounds = new("--rounds") { Description = "How often each link is measured", DefaultValueFactory = _ => 3 };
 
     private static readonly Option<string> Prefix = new("--addresses")
@@ -16,7 +16,7 @@ internal static class LinkCommand
         DefaultValueFactory = _ => "127.0.0",
     };
 
-    public static Command Create() => new("link", "A copy and a stream over a far link, beside one without delay") { RoundTrip, Rounds, Prefix };
+    public static Command Create() => new("link", "Replication with and without network latency") { RoundTrip, Rounds, Prefix };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -31,7 +31,7 @@ internal static class LinkCommand
             for (var link = 0; link < delays.Length; link++)
             {
                 var rate = Median(link, each => each.CopyRate);
-                Console.WriteLine($"| {delays[link]} ms | {rate:n0} a second | {rate / Median(0, each => each.CopyRate):p0} "
+                Console.WriteLine($"| {delays[link]} ms | {rate:n0} per second | {rate / Median(0, each => each.CopyRate):p0} "
                     + $"| {Median(link, each => each.JoinSeconds):0.0} s | {Median(link, each => each.CopyCpu):0.0} µs "
                     + $"| {Median(link, each => each.CopiedBytes):0} copied, {Median(link, each => each.StreamedBytes):0} streamed |");
             }

@@ -9,9 +9,9 @@ internal static class MqttCommand
 {
     private const int Publishes = 100_000;
 
-    private static readonly Option<bool> WithoutOriginal = new("--without-original") { Description = "Measure only this system and Mosquitto" };
+    private static readonly Option<bool> WithoutOriginal = new("--without-original") { Description = "Measure only Harper for .NET and Mosquitto" };
 
-    public static Command Create() => new("mqtt", "The CPU of a publish and a delivery, and the memory of idle clients, beside Mosquitto") { WithoutOriginal };
+    public static Command Create() => new("mqtt", "The CPU of a publish and a delivery, and the memory of idle clients, against Mosquitto") { WithoutOriginal };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -26,7 +26,8 @@ internal static class MqttCommand
                 // The original takes many times as long for each.
                 !parse.GetValue(WithoutOriginal) && OriginalInstall.Find() is { } original ? MqttRun.Of(original, folder, Math.Max(200, count / 25)) : null,
             ];
-            Console.WriteLine("| | this system | Mosquitto | the original |\n|---|---|---|---|");
+            var (title, rule) = all[^1] is null ? ("", "") : (" Harper |", "---|");
+            Console.WriteLine($"| CPU time or memory | Harper for .NET | Mosquitto |{title}\n|---|---|---|{rule}");
             Print("a message to one subscriber", "µs", figures => figures.Message);
             Print("a retained publish to one subscriber", "µs", figures => figures.Retained);
             Print($"a delivery, with {MqttRun.Subscribers} subscribers", "µs", figures => figures.Delivery);
@@ -34,7 +35,7 @@ internal static class MqttCommand
             return 0;
 
             void Print(string row, string unit, Func<MqttFigures, double> figure) =>
-                Console.WriteLine($"| {row} | {string.Join(" | ", all.Select(each => each is null ? "" : $"{figure(each):0.#} {unit}"))} |");
+                Console.WriteLine($"| {row} | {string.Join(" | ", all.OfType<MqttFigures>().Select(each => $"{figure(each):0.#} {unit}"))} |");
         }
         finally
         {

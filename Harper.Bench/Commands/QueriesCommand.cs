@@ -19,7 +19,7 @@ internal static class QueriesCommand
     private static readonly Option<bool> Keep = new("--keep") { Description = "Leave the loaded tables in the folder, for the next run" };
     private static readonly Option<bool> Cold = new("--cold") { Description = "Send no requests to warm the node up" };
 
-    public static Command Create() => new("queries", "The CPU of everyday queries beside PostgreSQL, with every answer compared") { Names, Rows, Keep, Cold };
+    public static Command Create() => new("queries", "CPU time and results of common queries, against PostgreSQL") { Names, Rows, Keep, Cold };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -52,20 +52,20 @@ internal static class QueriesCommand
     /// <returns>How many answers differed.</returns>
     private static int Print(QueryRun run, int rows, IEnumerable<QueryFigures> measured)
     {
-        Console.WriteLine($"\n| ms of CPU, {rows:n0} rows | first time | PostgreSQL's first | this system | PostgreSQL | ratio |");
+        Console.WriteLine($"\n| CPU time in ms, {rows:n0} rows | first run | PostgreSQL's first | Harper for .NET | PostgreSQL | ratio |");
         Console.WriteLine("|---|---|---|---|---|---|");
         List<QueryFigures> all = [];
         foreach (var one in measured)
         {
             all.Add(one);
-            var remark = one.IsRight ? "" : ", ANOTHER ANSWER";
+            var remark = one.IsRight ? "" : ", DIFFERENT RESULT";
             Console.WriteLine($"| {one.Name} | {one.First:0.0} | {one.FirstOfPostgres:0.0} "
                 + $"| {one.Ours:0.00} | {one.Postgres:0.00} | {one.Ratio:0.00}{remark} |");
         }
 
         var (worst, wrong) = (all.MaxBy(one => one.Ratio)!, all.Count(one => !one.IsRight));
         Console.WriteLine($"\nGeometric mean {Math.Exp(all.Average(one => Math.Log(one.Ratio))):0.00}, worst {worst.Ratio:0.0} ({worst.Name}), "
-            + $"{all.Count(one => one.Ratio > 3)} of {all.Count} above 3, {wrong} with another answer. The node holds {run.ResidentBytes >> 20} MB.");
+            + $"{all.Count(one => one.Ratio > 3)} of {all.Count} above 3, {wrong} with a different result. The node holds {run.ResidentBytes >> 20} MB.");
         return wrong;
     }
 }

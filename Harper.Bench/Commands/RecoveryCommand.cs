@@ -27,7 +27,7 @@ internal static class RecoveryCommand
     private static readonly Option<bool> Keep = new("--keep") { Description = "Keeps the loaded source for the next run" };
     private static readonly Option<bool> OursOnly = new("--ours-only") { Description = "Leaves out PostgreSQL" };
 
-    public static Command Create() => new("recovery", "Joining and catching up, beside PostgreSQL") { Size, Missed, Eventual, RowByRow, Keep, OursOnly };
+    public static Command Create() => new("recovery", "Joining and catching up, against PostgreSQL") { Size, Missed, Eventual, RowByRow, Keep, OursOnly };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -40,7 +40,7 @@ internal static class RecoveryCommand
         {
             var (name, join) = ($"join, {rows:n0} rows", new JoinCost(folder, rows, parse.GetValue(Eventual)));
             var loaded = $"{folder}-{rows}{(parse.GetValue(Eventual) ? "-eventual" : "")}";
-            Print(name, "this system", folder, () => join.OfHarper(ours, usesSnapshots: !parse.GetValue(RowByRow), loaded));
+            Print(name, "Harper for .NET", folder, () => join.OfHarper(ours, usesSnapshots: !parse.GetValue(RowByRow), loaded));
             if (!parse.GetValue(Keep)) Directory.Delete(loaded, recursive: true);
             if (!parse.GetValue(OursOnly)) Print(name, $"pg_basebackup {postgres.Version}", folder, () => join.OfPostgres(postgres));
         }
@@ -49,7 +49,7 @@ internal static class RecoveryCommand
         {
             requests = Math.Max(requests, Connections);
             var name = $"start and catch up, {requests * Batch:n0} rows";
-            Print(name, "this system", folder, () => CatchUp(new HarperContender(new BenchPair(ours, folder)), requests));
+            Print(name, "Harper for .NET", folder, () => CatchUp(new HarperContender(new BenchPair(ours, folder)), requests));
             if (!parse.GetValue(OursOnly))
                 Print(name, $"PostgreSQL {postgres.Version}", folder, () => CatchUp(new PostgresPair(postgres, folder).Start(), requests));
         }

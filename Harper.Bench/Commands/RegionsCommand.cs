@@ -38,7 +38,7 @@ internal static class RegionsCommand
             foreach (var delay in delays)
             {
                 run.Delay(delay);
-                Console.WriteLine($"\n| Round trips of {delay} ms, including the work | On the leader | On another node |\n|---|---|---|");
+                Console.WriteLine($"\n| Round trips of {delay} ms, including the work | On the leader | On a follower |\n|---|---|---|");
                 foreach (var (title, clients, work) in RegionRun.Rows)
                 {
                     var trips = Array.ConvertAll(nodes, node => RegionRun.Time(node, clients, work, Runs, pauseMs: 2 * delay) / delay);

@@ -24,7 +24,7 @@ internal static class RivalsCommand
         var (rows, delays) = (Array.FindAll(RivalRow.All, row => wanted.Contains(row.Name)), Array.FindAll(DelayRow.All, row => wanted.Contains(row.Name)));
         var hasBare = names.Contains(BarePair.System.Id) || !rivals.Exists(rival => names.Contains(rival.System.Id));
         var steps = rows.Length + (rounds * (chosen.Count + (hasBare ? 1 : 0)));
-        var recorder = Recording.Begin(settings, Name, $"{rounds} rounds{settings}", [.. chosen.Select(rival => rival.System)], [], steps);
+        var recorder = Recording.Begin(settings, Name, $"--rounds {rounds}{settings}", [.. chosen.Select(rival => rival.System)], [], steps);
         foreach (var row in rows) recorder.Limit(row.LimitName, () => row.Limit(settings.Folder));
         for (var round = 1; round <= rounds; round++, chosen.Reverse())
         {
@@ -81,7 +81,7 @@ internal static class RivalsCommand
         {
             if (row.Run(makeTable, scale, rate) is not { } delay)
             {
-                say($"  {row.Name}: left out, because it takes only {rate.OwnHighest:n0} per second");
+                say($"  {row.Name}: skipped, because its peak throughput is only {rate.OwnHighest:n0} per second");
                 continue;
             }
 
@@ -96,13 +96,13 @@ internal static class RivalsCommand
         foreach (var harper in new[] { settings.Build(Console.WriteLine), OriginalInstall.Find() }.OfType<SystemUnderTest>())
             yield return new Rival(harper, () => new HarperContender(new BenchPair(harper, settings.Folder)));
         if (PostgresPair.Find() is { } postgres) yield return new Rival(postgres, () => new PostgresPair(postgres, settings.Folder).Start());
-        else Console.WriteLine("PostgreSQL is left out: install the package postgresql");
+        else Console.WriteLine("PostgreSQL is skipped: install the package postgresql");
         if (PglogicalPair.Beside(PostgresPair.Find()) is { } both) yield return new Rival(both, () => new PglogicalPair(both, settings.Folder).Start());
-        else Console.WriteLine("pglogical is left out: install the package postgresql-N-pglogical, where N is the version of PostgreSQL");
+        else Console.WriteLine("pglogical is skipped: install the package postgresql-N-pglogical, where N is the version of PostgreSQL");
         if (MongoPair.Find() is { } mongo) yield return new Rival(mongo, () => new MongoPair(mongo, settings.Folder).Start());
-        else Console.WriteLine("MongoDB is left out: install the package mongodb of conda-forge, and put its mongod on the PATH");
+        else Console.WriteLine("MongoDB is skipped: install the package mongodb of conda-forge, and put its mongod on the PATH");
         if (GaleraPair.Find() is { } galera) yield return new Rival(galera, () => new GaleraPair(galera, settings.Folder).Start());
-        else Console.WriteLine($"Galera is left out: install {string.Join(", ", GaleraPair.Lacking)}");
+        else Console.WriteLine($"Galera is skipped: install {string.Join(", ", GaleraPair.Lacking)}");
     }
 
     private sealed record Rival(SystemUnderTest System, Func<IContender> Start);

@@ -14,7 +14,7 @@ internal static class RunCommand
         var original = options.OursOnly ? null : OriginalInstall.Find();
         SystemUnderTest[] systems = original is null ? [ours] : [ours, original];
         string[] remarks = original is null && !options.OursOnly
-            ? ["The original was not installed (set HARPERDB_DIR, or run test.sh, which installs it), so only this system was measured."] : [];
+            ? ["Harper was not installed (set HARPERDB_DIR, or run test.sh, which installs it), so only Harper for .NET was measured."] : [];
 
         // The system that comes first may meet a colder machine, so they take turns.
         var blocks = Enumerable.Range(1, options.Rounds).SelectMany(round => (round % 2 == 1 ? systems : [.. systems.Reverse()]).Select(system => (System: system, Round: round))).ToList();

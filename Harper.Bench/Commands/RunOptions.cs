@@ -18,7 +18,7 @@ internal sealed record BenchSettings(string Folder, string Docs, string? Ours, d
     public SystemUnderTest Build(Action<string> say) =>
         Built ?? (Ours is { } folder ? OurBuild.OfFolder("ours", folder) : OurBuild.Publish(Report.Repository.Find(), say));
 
-    public override string ToString() => Trial == 1 ? "" : $", a trial with {Trial:p0} of the records";
+    public override string ToString() => Trial == 1 ? "" : $", with {Trial:p0} of the default record counts";
 }
 
 /// <summary>What a run measures, and how thoroughly.</summary>
@@ -40,5 +40,5 @@ internal sealed record RunOptions(BenchSettings Shared, IReadOnlyList<string> Na
     public bool Includes(string name) => Names.Count == 0 || Names.Contains(name);
 
     public override string ToString() =>
-        $"{(Names.Count == 0 ? "all rows" : string.Join(", ", Names))}, {Rounds} rounds{(Quick ? ", quick (half the records; the original's random keys over 1,000,000 rows)" : "")}{(OursOnly ? ", this system only" : "")}{Shared}";
+        $"{(Names.Count == 0 ? "all rows" : string.Join(", ", Names))}, {Rounds} rounds{(Quick ? ", quick (half the records; Harper's random keys over 1,000,000 rows)" : "")}{(OursOnly ? ", Harper for .NET only" : "")}{Shared}";
 }

@@ -23,7 +23,7 @@ internal static class TopologyCommand
         if (sizes.Any(size => size is < 2 or > 1000) || regions < 1 || writes < 1)
             throw new BenchFailure("a cluster has 2 to 1,000 nodes, and --regions and --writes are at least 1");
         CheckSampling(regions, writes);
-        Console.WriteLine("| Nodes | Links | Sockets | between regions | on one node | Connecting, MB | A lone write, kB "
+        Console.WriteLine("| Nodes | Links | Sockets | between regions | on one node | Connecting, MB | One write, kB "
             + "| Under load, messages/s | MB/s | between regions | Sessions of one node, MB |\n|---|---|---|---|---|---|---|---|---|---|---|");
         int? turn = null;
         foreach (var size in sizes.Order())

@@ -14,7 +14,7 @@ internal static class VectorsCommand
         new("--pgvector") { Description = "A conda environment with postgresql and pgvector; the active one by default" };
     private static readonly Option<bool> OursOnly = new("--ours-only") { Description = "Leave pgvector out" };
 
-    public static Command Create() => new("vectors", "Inserts and searches of vectors beside pgvector") { Count, Hidden, Prefix, OursOnly };
+    public static Command Create() => new("vectors", "Inserts and searches of vectors against pgvector") { Count, Hidden, Prefix, OursOnly };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -23,7 +23,7 @@ internal static class VectorsCommand
         var run = new VectorRun(new VectorSet(parse.GetValue(Count), parse.GetValue(Hidden)), Directory.CreateDirectory(folder).FullName);
         try
         {
-            Console.WriteLine($"| ms of CPU, {parse.GetValue(Count):n0} vectors | load | insert | search | recall |\n|---|---|---|---|---|");
+            Console.WriteLine($"| CPU time in ms, {parse.GetValue(Count):n0} vectors | load | insert | search | recall |\n|---|---|---|---|---|");
             Print(run.OfOurs(ours));
             if (pgvector is not null) Print(run.OfPgvector(pgvector));
         }

@@ -14,10 +14,10 @@ internal static class YoungCommand
     private static readonly int[] Marks = [10, 15, 40, 45];
 
     private static readonly Argument<string[]> Names =
-        new Argument<string[]>("loads") { Description = "All without any", Arity = ArgumentArity.ZeroOrMore }
+        new Argument<string[]>("loads") { Description = "All by default", Arity = ArgumentArity.ZeroOrMore }
             .AcceptOnlyFromAmong(Array.ConvertAll(WarmingLoad.All, load => load.Name));
 
-    public static Command Create() => new("young", "The CPU of a request on three nodes after ten seconds of load, beside that of warm ones") { Names };
+    public static Command Create() => new("young", "The CPU of a request on three nodes after ten seconds of load, against that of warm ones") { Names };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {

@@ -19,10 +19,10 @@ internal sealed record GrowthCurve(string Name, string Title, string Unit, doubl
 {
     public static readonly GrowthCurve[] All =
     [
-        new("rows", "As the table grows", "rows", [100_000, 300_000, 1_000_000, 3_000_000, 10_000_000, 20_000_000], TimeSpan.FromMinutes(30), RowsGrowth.Begin),
-        new("record-size", "As records grow (typed table)", "bytes per record", [100, 1_000, 10_000, 100_000, 1_000_000], TimeSpan.FromMinutes(5), OtherGrowth.RecordSize),
-        new("indexes", "As indexes are added (typed table)", "indexed attributes", [0, 1, 2, 4, 8, 16], TimeSpan.FromMinutes(5), OtherGrowth.Indexes),
-        new("backlog", "As the backlog of a node that was away grows", "records missed", [10_000, 100_000, 300_000, 1_000_000], TimeSpan.FromMinutes(10), OtherGrowth.Backlog),
-        new("nodes", "As nodes are added on one machine", "nodes", [2, 3, 5], TimeSpan.FromMinutes(10), NodesGrowth.Begin),
+        new("rows", "Table size", "rows", [100_000, 300_000, 1_000_000, 3_000_000, 10_000_000, 20_000_000], TimeSpan.FromMinutes(30), RowsGrowth.Begin),
+        new("record-size", "Record size (typed table)", "bytes per record", [100, 1_000, 10_000, 100_000, 1_000_000], TimeSpan.FromMinutes(5), OtherGrowth.RecordSize),
+        new("indexes", "Number of indexes (typed table)", "indexed attributes", [0, 1, 2, 4, 8, 16], TimeSpan.FromMinutes(5), OtherGrowth.Indexes),
+        new("backlog", "Backlog after an outage", "records missed", [10_000, 100_000, 300_000, 1_000_000], TimeSpan.FromMinutes(10), OtherGrowth.Backlog),
+        new("nodes", "Number of nodes on one machine", "nodes", [2, 3, 5], TimeSpan.FromMinutes(10), NodesGrowth.Begin),
     ];
 }

@@ -32,7 +32,7 @@ internal static class NodesGrowth
             foreach (var client in clients)
             {
                 Wait.Until("every node has every record", TimeSpan.FromMinutes(5), () => client.Count(table) == records);
-                if (Measure.TableDigest.Read(client, table) != Measure.TableDigest.Read(pair.ClientA, table)) throw new BenchFailure("a joined node holds other records: no figure");
+                if (Measure.TableDigest.Read(client, table) != Measure.TableDigest.Read(pair.ClientA, table)) throw new BenchFailure("a joined node holds other records");
                 client.Dispose();
             }
 

@@ -33,7 +33,7 @@ internal sealed class TradeRun(string folder)
         if (!File.Exists(_file)) Load(start, tables, statements);
         using var side = start(folder);
         var starting = QueryCost.Used(side.ProcessIds, () => Array.ForEach(side.ProcessIds, QueryCost.AwaitRest));
-        Console.WriteLine($"{Path.GetFileName(folder)} came to rest {starting / 1000:0.0} s of CPU after its start");
+        Console.WriteLine($"{Path.GetFileName(folder)} used {starting / 1000:0.0} s of CPU between startup and idle");
         var (runs, rows) = (Array.ConvertAll(statements, _ => new List<double>()), new string[statements.Length][][]);
         var bytes = new long[statements.Length];
         for (var round = 0; round <= rounds; round++)
@@ -50,7 +50,7 @@ internal sealed class TradeRun(string folder)
             Figures[statement] = new TradeFigure(runs[place][0], runs[place].Skip(1).Order().ElementAt(rounds / 2), rows[place]) { Bytes = bytes[place] };
         File.WriteAllText(_file, JsonSerializer.Serialize(Figures));
         var peak = File.ReadLines($"/proc/{side.ProcessId}/status").First(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
-        Console.WriteLine($"{Path.GetFileName(folder)} held at most {long.Parse(peak[6..^2], CultureInfo.InvariantCulture) >> 10} MB");
+        Console.WriteLine($"{Path.GetFileName(folder)} had a peak memory of {long.Parse(peak[6..^2], CultureInfo.InvariantCulture) >> 10} MB");
     }
 
     private void Load(Func<string, ITradeSide> start, TradeTable[] tables, string[] statements)

@@ -87,7 +87,7 @@ internal sealed class HandoverRun(RegionRun cluster, Pgbench pgbench, string fol
     {
         var stored = pgbench.Ask(node, "SELECT count(*) FROM pgbench_history");
         if (stored != $"{_transactions}") throw new BenchFailure($"{_transactions} transactions have committed, but a node has {stored}");
-        if (pgbench.Ask(node, Pgbench.SumsAgree) != "1") throw new BenchFailure("the balances differ from the history");
+        pgbench.CheckBalances(node);
     }
 
     private sealed class Targets(IReadOnlyList<BenchNode> nodes) : IBank

@@ -55,7 +55,7 @@ internal sealed class LinkRun : IDisposable
         Insert(Streamed);
         Arrival(_records - 1);
         var streamed = _relay.BytesFromNode - before;
-        if (client.Count(_table) != _records) throw new BenchFailure($"the joined node lacks some of {_records} records: no figure");
+        if (client.Count(_table) != _records) throw new BenchFailure($"the joined node lacks some of {_records} records");
         _client.Run($$"""{"operation":"remove_node","hostname":"{{joining.Address}}"}""");
         return new LinkFigures(copied / (last - first), last, cpu / copied * 1e6, (double)bytes / copied, (double)streamed / Streamed);
 

@@ -28,14 +28,14 @@ internal sealed class BenchClient : IDisposable
     public JsonElement Run(string operation)
     {
         var (status, body) = Try(operation);
-        return status == 200 ? JsonSerializer.Deserialize<JsonElement>(body) : throw new BenchFailure($"{operation[..Math.Min(operation.Length, 80)]} was answered {status}: {body}");
+        return status == 200 ? JsonSerializer.Deserialize<JsonElement>(body) : throw new BenchFailure($"{operation[..Math.Min(operation.Length, 80)]} returned {status}: {body}");
     }
 
     /// <summary>Runs an operation and gives the answer's body as a stream.</summary>
     public Stream Open(string operation)
     {
         var answer = Post(operation);
-        return answer.IsSuccessStatusCode ? answer.Content.ReadAsStream() : throw new BenchFailure($"reading back was answered {(int)answer.StatusCode}");
+        return answer.IsSuccessStatusCode ? answer.Content.ReadAsStream() : throw new BenchFailure($"reading back returned {(int)answer.StatusCode}");
     }
 
     /// <summary>The number of rows, counted; -1 if the node does not know the table yet or does not answer.</summary>

@@ -42,7 +42,7 @@ internal sealed class RawConnection : IDisposable
     {
         for (var sent = 0; sent < request.Length;) sent += _socket.Send(request.AsSpan(sent));
         var answer = Read(out var status);
-        return status is 200 or 204 ? answer : throw new BenchFailure($"the node answered {status}: {Encoding.UTF8.GetString(answer)}");
+        return status is 200 or 204 ? answer : throw new BenchFailure($"the node responded {status}: {Encoding.UTF8.GetString(answer)}");
     }
 
     public void Dispose() => _socket.Dispose();

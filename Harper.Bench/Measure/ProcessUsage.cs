@@ -20,7 +20,20 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
     /// <summary>CPU seconds of a process and of its children, those that have ended included.</summary>
     public static double CpuSecondsWithChildren(int process)
     {
-        var ticks = Fields($"/proc/{process}")[11..15].Sum(Number);
+        while (true)
+        {
+            var before = Fields($"/proc/{process}");
+            var running = TicksOfRunningChildren(process);
+
+            // A child that is reaped during the scan would be missing from both sums.
+            if (Fields($"/proc/{process}").AsSpan(13, 2).SequenceEqual(before.AsSpan(13, 2)))
+                return (before[11..15].Sum(Number) + running) / TicksPerSecond;
+        }
+    }
+
+    private static long TicksOfRunningChildren(int process)
+    {
+        var ticks = 0L;
         foreach (var other in Directory.EnumerateDirectories("/proc").Where(folder => char.IsAsciiDigit(Path.GetFileName(folder)[0])))
         {
             try
@@ -33,7 +46,7 @@ internal readonly record struct ProcessUsage(double CpuSeconds, long ResidentByt
             }
         }
 
-        return ticks / TicksPerSecond;
+        return ticks;
     }
 
     /// <summary>CPU seconds of the programs that this process has run to their end.</summary>

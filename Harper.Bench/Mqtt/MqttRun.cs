@@ -38,7 +38,7 @@ internal static class MqttRun
         File.WriteAllLines(config,
             [$"listener {Broker.Port} {Address}", "allow_anonymous true", "max_queued_messages 0", "max_inflight_messages 0", "set_tcp_nodelay true",
                 "log_dest none"]);
-        if (Listens()) throw new BenchFailure($"something answers on {Broker} already: end it, or run this in a network namespace of its own (unshare -n)");
+        if (Listens()) throw new BenchFailure($"something listens on {Broker} already: end it, or run this in a network namespace of its own (unshare -n)");
         using var process = Process.Start(program, ["-c", config]);
         RunningNodes.Add(process);
         var figures = Measure(process.Id, publishes);

@@ -17,11 +17,15 @@ internal static class BenchmarkReport
         var text = new StringBuilder();
         if (all.Any(result => result.Kind == Kinds.Row))
         {
-            text.Append("## The main table\n\n");
+            text.Append("## Comparison with Harper\n\n");
             MainTable.Write(text, summary);
+        }
+
+        if (summary.ThroughputRows.Any())
+        {
             Detail.Write(text, summary);
-            Bars("throughput", "Replicated, two nodes and the load on one machine", "records per second, logarithmic", summary.Replicated);
-            Bars("cpu", "CPU of both nodes together", "microseconds per record, logarithmic", summary.Cpu);
+            Bars("throughput", "Replication throughput, with two nodes and the client on one machine", "records per second, logarithmic", summary.Replicated);
+            Bars("cpu", "CPU time of both nodes", "microseconds per record, logarithmic", summary.Cpu);
         }
 
         RivalsPart.Write(text, summary);
@@ -31,10 +35,14 @@ internal static class BenchmarkReport
         GrowthPart.Write(text, summary, plots);
         ScalePart.Write(text, summary);
         GatePart.Write(text, summary);
-        ManagedSection.Write(Path.Combine(docs, "benchmarks.md"), "results", text.ToString());
+        Detail.WriteSetup(text, summary);
+        ManagedSection.Write(Path.Combine(docs, "benchmarks.md"), "results", text.ToString().TrimStart());
 
         void Bars(string name, string title, string unit, Func<string, string, double?> figure) => File.WriteAllText(
             Path.Combine(plots, name + ".svg"),
-            Svg.Bars(title, Summary.Systems, [.. RowSpec.All.Select(row => (row.Title, Summary.Systems.Select(system => figure(system, row.Name)).ToArray()))], unit, logarithmic: true));
+            Svg.Bars(
+                title, [.. Summary.Systems.Select(Summary.TitleOf)],
+                [.. summary.ThroughputRows.Select(row => (row.Title, Summary.Systems.Select(system => figure(system, row.Name)).ToArray()))],
+                unit, logarithmic: true));
     }
 }

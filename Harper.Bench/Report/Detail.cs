@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Harper.Bench.Measure;
+using Harper.Bench.Results;
 using Harper.Bench.Rows;
 
 namespace Harper.Bench.Report;
@@ -13,33 +14,33 @@ internal static class Detail
 
     public static void Write(StringBuilder text, Summary summary)
     {
-        text.Append("The limit is what one part does alone on both cores. A replicated pair does every part twice. Syncs are counted with strace.\n\n");
         text.Append("![Replicated records per second](benchmarks/throughput.svg)\n\n![CPU per record](benchmarks/cpu.svg)\n\n");
-        Measured(text, summary);
-        foreach (var failure in summary.Failures) text.Append("- ").Append(failure).Append('\n');
-        if (summary.OthersCores > Quiet || summary.Failures.Any()) text.Append('\n');
-        text.Append("### By row\n\nThe rate of the slowest and of the fastest round. In brackets, the microseconds of CPU per record on the node that takes it and on the other.\n\n");
-        text.Append("| Row | Original | This system |\n|---|---|---|\n");
-        foreach (var row in RowSpec.All)
+        text.Append("### Variation between rounds\n\nRecords per second in the slowest and the fastest round. ");
+        text.Append("In parentheses is the CPU time per record in µs, on the writing node and on its peer.\n\n");
+        text.Append("| Workload | Harper | Harper for .NET |\n|---|---|---|\n");
+        foreach (var row in summary.ThroughputRows)
             text.Append(CultureInfo.InvariantCulture, $"| {row.Name} | {Rounds(summary, row, "original")} | {Rounds(summary, row, "ours")} |\n");
     }
 
-    private static void Measured(StringBuilder text, Summary summary)
+    public static void WriteSetup(StringBuilder text, Summary summary)
     {
-        var runs = summary.Facts.DistinctBy(result => result.Row == Commands.RivalsCommand.Name ? result.Run : result.Row).Reverse()
+        if (!summary.Facts.Any()) return;
+        text.Append("\n## Hardware and versions\n\n");
+        var runs = summary.Facts.DistinctBy(result => result.Row is Commands.RivalsCommand.Name or Kinds.Scale ? result.Run : result.Row).Reverse()
             .Select(result => (Command: result.Row, Facts: result.Facts!));
         foreach (var alike in runs.GroupBy(run => (Machine: Describe(run.Facts.Machine), Ours: run.Facts.Versions.GetValueOrDefault("ours"))))
         {
-            var versions = alike.SelectMany(run => run.Facts.Versions).Distinct().Select(pair => $"{pair.Key} {pair.Value}");
+            var versions = alike.SelectMany(run => run.Facts.Versions).Distinct().Select(pair => $"{Summary.TitleOf(pair.Key)} {pair.Value}");
             var setting = $"{alike.Key.Machine}: {string.Join("; ", versions)}".TrimEnd(':', ' ');
-            text.Append(CultureInfo.InvariantCulture, $"**Measured** from {alike.First().Facts.Machine.Time} on {setting}.\n\n");
+            text.Append(CultureInfo.InvariantCulture, $"Measured at {alike.First().Facts.Machine.Time} on {setting}.\n\n");
             foreach (var (command, facts) in alike.DistinctBy(run => (run.Command, run.Facts.Options)))
                 text.Append(CultureInfo.InvariantCulture, $"- `{command}`: {string.Join(". ", facts.Remarks.Prepend(facts.Options))}\n");
             text.Append('\n');
         }
 
+        foreach (var failure in summary.Failures) text.Append("- ").Append(failure).Append('\n');
         if (summary.OthersCores > Quiet)
-            text.Append(CultureInfo.InvariantCulture, $"- **Not a quiet machine: other programs used {summary.OthersCores:0.0} cores in the median row. Compare CPU per record, not rates.**\n");
+            text.Append(CultureInfo.InvariantCulture, $"- **Other programs used a median of {summary.OthersCores:0.0} cores, so compare CPU time rather than throughput.**\n");
     }
 
     private static string Describe(MachineFacts machine) => string.Create(CultureInfo.InvariantCulture,

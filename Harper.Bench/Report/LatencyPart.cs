@@ -14,7 +14,8 @@ internal static class LatencyPart
         var found = all.Where(result => result.Run == all[^1].Run).Select(result => result.Latency!).DistinctBy(latency => latency.Share).OrderBy(latency => latency.Share).ToList();
         if (found.Count == 0) return;
         text.Append(CultureInfo.InvariantCulture,
-            $"\n## Latency under load\n\nSingle inserts into a dynamic table over {Rows.LoadLatencyRun.Connections} connections, sent at a rate whether or not answers are late; the pair takes {found[0].Most:n0} a second at most. Milliseconds.\n\n");
+            $"\n## Latency under load\n\nSingle inserts into a dynamic table over {Rows.LoadLatencyRun.Connections} connections, sent at a fixed rate.\n");
+        text.Append(CultureInfo.InvariantCulture, $"The load is a percentage of the peak throughput, {found[0].Most:n0} per second. Latencies are in ms.\n\n");
         text.Append("| Load | | p50 | p99 | p99.9 | max |\n|---|---|---|---|---|---|\n");
         foreach (var latency in found)
         {
@@ -24,7 +25,7 @@ internal static class LatencyPart
 
         text.Append("\n![Latency under load](benchmarks/latency.svg)\n\n").Append(Explanation.Of(plots, "latency"));
         (string, (double, double)[]) Series(string name, Func<LoadLatency, double> pick) => (name, [.. found.Select(latency => (latency.Share * 100, pick(latency)))]);
-        File.WriteAllText(Path.Combine(plots, "latency.svg"), Svg.Lines("Single inserts", "share of the highest rate, %", "milliseconds",
+        File.WriteAllText(Path.Combine(plots, "latency.svg"), Svg.Lines("Single inserts", "load, % of peak throughput", "milliseconds",
         [
             Series("acknowledged p50", latency => latency.Acknowledged.P50), Series("visible p50", latency => latency.Visible.P50),
             Series("acknowledged p99", latency => latency.Acknowledged.P99), Series("visible p99", latency => latency.Visible.P99),

@@ -30,13 +30,13 @@ internal static class Limits
 
     /// <summary>The limit for requests that are sent one after the other and synced one by one: each takes the time of a request and of a sync.</summary>
     private static (double, string)? OneByOne(Summary summary) =>
-        summary.Ceiling("http-1") is { } requests && summary.Ceiling("sync") is { } syncs ? (1 / (1 / requests + 1 / syncs), "HTTP and a sync alone") : null;
+        summary.Ceiling("http-1") is { } requests && summary.Ceiling("sync") is { } syncs ? (1 / (1 / requests + 1 / syncs), "HTTP and fsync alone") : null;
 
     /// <summary>Each node answers a request and syncs, and a message goes one way between them.</summary>
     private static (double, string)? Visible(Summary summary) => (OneByOne(summary), summary.Ceiling("websocket-echo")) switch
     {
-        (var (each, _), { } echoes) => ((2000 / each) + (500 / echoes), "two requests, two syncs and half a WebSocket echo"),
-        (var (each, _), null) => (2000 / each, "two requests and two syncs"),
+        (var (each, _), { } echoes) => ((2000 / each) + (500 / echoes), "two requests, two fsyncs and half a WebSocket round trip"),
+        (var (each, _), null) => (2000 / each, "two requests and two fsyncs"),
         _ => null,
     };
 

@@ -10,27 +10,27 @@ internal static class MainTable
 {
     public static void Write(StringBuilder text, Summary summary)
     {
-        text.Append("| Work | Original | This system | Factor | Limit of the machine |\n|---|---|---|---|---|\n");
+        text.Append("| Workload | Harper | Harper for .NET | Factor | Baseline |\n|---|---|---|---|---|\n");
         foreach (var row in RowSpec.All)
             Line(text, row.Title, summary.Replicated("original", row.Name), summary.Replicated("ours", row.Name), "rec/s", false, Limits.Of(summary, row.Name));
         Line(text, "CPU per replicated record, dynamic, both nodes together", summary.Cpu("original", "dynamic-1000"), summary.Cpu("ours", "dynamic-1000"), "µs", true, null);
-        Others(text, summary, RowNames.Visible, "insert to visible on the other node, p50", figures => figures.Visible?.P50, "ms", true);
-        Others(text, summary, RowNames.Visible, "insert to visible on the other node, p99", figures => figures.Visible?.P99, "ms", true);
+        Others(text, summary, RowNames.Visible, "replication lag, p50", figures => figures.Visible?.P50, "ms", true);
+        Others(text, summary, RowNames.Visible, "replication lag, p99", figures => figures.Visible?.P99, "ms", true);
         Others(text, summary, RowNames.Copy, "full copy to a joining node, dynamic, 200,000 records", figures => figures.CopyRate, "rec/s", false);
-        Others(text, summary, RowNames.CatchUp, "catch-up of 100,000 missed records, from the restarted node's first answer", figures => figures.CatchUpRate, "rec/s", false);
-        Others(text, summary, RowNames.Copy, "answers on a node while it receives a copy, worst", figures => figures.WorstAnswerDuringCopyMs, "ms", true, limit: false);
-        Line(text, "needless copies after a restart", null, null, "", true, null, Copies(summary, "original"), Copies(summary, "ours"));
+        Others(text, summary, RowNames.CatchUp, "catch-up of 100,000 missed records, excluding startup", figures => figures.CatchUpRate, "rec/s", false);
+        Others(text, summary, RowNames.Copy, "maximum latency on a node that is receiving a full copy", figures => figures.WorstAnswerDuringCopyMs, "ms", true, limit: false);
+        Line(text, "unnecessary full copies after a restart", null, null, "", true, null, Copies(summary, "original"), Copies(summary, "ours"));
         Others(text, summary, RowNames.MemoryIdle, "memory per node, idle", figures => figures.IdleMegabytes, "MB", true);
         Others(text, summary, RowNames.Memory200K, "memory per node, 10 s after 200,000 records", figures => figures.MegabytesAfter200K, "MB", true);
         Others(text, summary, RowNames.Memory1M, "memory per node, 10 s after 1,000,000 records", figures => figures.MegabytesAfter1M, "MB", true);
-        Others(text, summary, RowNames.Start, "first start until it answers", figures => figures.FirstStartSeconds, "s", true);
-        Others(text, summary, RowNames.Restarts, "restart with data until it answers", figures => figures.RestartSeconds, "s", true);
-        Others(text, summary, RowNames.BuildStart, "the same of the build output, not compiled ahead of time: first start", figures => figures.BuildOutputFirstStartSeconds, "s", true);
-        Others(text, summary, RowNames.BuildStart, "restart of the build output", figures => figures.BuildOutputRestartSeconds, "s", true);
+        Others(text, summary, RowNames.Start, "startup time, empty node", figures => figures.FirstStartSeconds, "s", true);
+        Others(text, summary, RowNames.Restarts, "startup time, with data", figures => figures.RestartSeconds, "s", true);
+        Others(text, summary, RowNames.BuildStart, "startup time without precompilation", figures => figures.BuildOutputFirstStartSeconds, "s", true);
+        Others(text, summary, RowNames.BuildStart, "restart time without precompilation", figures => figures.BuildOutputRestartSeconds, "s", true);
         Others(text, summary, RowNames.Disk, "disk, 400,000 dynamic records with their log", figures => figures.DiskMegabytesAt400K, "MB", true);
-        Others(text, summary, RowNames.Syncs, "syncs per acknowledged single insert, node that takes it", figures => figures.SyncsPerWrite, "", true);
-        Others(text, summary, RowNames.Syncs, "syncs per single insert, node that receives it", figures => figures.SyncsPerAppliedWrite, "", true);
-        text.Append('\n');
+        Others(text, summary, RowNames.Syncs, "fsyncs per single insert, on the writing node", figures => figures.SyncsPerWrite, "", true);
+        Others(text, summary, RowNames.Syncs, "fsyncs per single insert, on its peer", figures => figures.SyncsPerAppliedWrite, "", true);
+        text.Append("\nThe baseline is what one component achieves alone on all cores. A replicated pair does that work twice.\n\n");
     }
 
     private static string? Copies(Summary summary, string system) =>
@@ -45,6 +45,7 @@ internal static class MainTable
         StringBuilder text, string title, double? original, double? ours, string unit, bool less, (double Value, string Name)? limit,
         string? originalWords = null, string? oursWords = null)
     {
+        if (original is null && ours is null && originalWords is null && oursWords is null) return;
         var factor = original is > 0 && ours is > 0 ? (less ? original / ours : ours / original) : null;
         text.Append(CultureInfo.InvariantCulture, $"| {title} | {originalWords ?? Number(original, unit)} | {oursWords ?? Number(ours, unit)} | ");
         text.Append(CultureInfo.InvariantCulture, $"{(factor is { } times ? times.ToString("0.0", CultureInfo.InvariantCulture) : "–")} | ");

@@ -13,9 +13,10 @@ internal static class RestPart
 
     public static void Write(StringBuilder text, Summary summary)
     {
-        if (summary.All.All(result => result.Rest is null)) return;
-        text.Append("\n## REST\n\nRequests per second to one node of a pair. The last two columns are the milliseconds of an answer at half of a system's own rate.\n\n");
-        text.Append("| Request | Original | This system | Factor | CPU, µs: original, this | Half load p50 / p99: original | this |\n|---|---|---|---|---|---|---|\n");
+        if (RestRow.All.All(row => summary.Last(Kinds.Rest, row.Name, "ours").Count == 0)) return;
+        text.Append("\n## REST\n\nRequests per second to one node of a pair. Latency is p50 / p99 in ms, at half of each system's peak throughput.\n\n");
+        text.Append("| Request | Harper | Harper for .NET | Factor | CPU, µs: Harper, Harper for .NET ");
+        text.Append("| Latency: Harper | Latency: Harper for .NET |\n|---|---|---|---|---|---|---|\n");
         foreach (var row in RestRow.All)
         {
             double? Of(string system, Func<RestFigures, double?> figure) => Median(summary, row, system, figure);

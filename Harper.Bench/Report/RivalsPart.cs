@@ -20,18 +20,30 @@ internal static class RivalsPart
 
     public static void Write(StringBuilder text, Summary summary)
     {
-        if (summary.All.All(result => result is { Rival: null, Delay: null })) return;
+        if (summary.All.All(result => result.Kind != Kinds.Rival)) return;
+        text.Append("""
+
+            ## Replicated pair
+
+            `rivals` runs two nodes of each system, with typed tables and asynchronous replication unless noted. The first node fsyncs each write
+            before it responds. SQL servers receive single rows as prepared statements. Harper and Harper for .NET receive `insert` and
+            `search_by_id` over HTTP.
+
+            """);
         var others = Measured(summary, Others);
+        foreach (var system in others) text.Append(SetupOf(system)).Append('\n');
+        if (RivalRow.All.Any(row => Has(summary, row.Name))) WriteThroughput(text, summary, others);
+        if (DelayRow.All.Any(row => Has(summary, row.Name))) WriteDelays(text, summary);
+    }
+
+    private static void WriteThroughput(StringBuilder text, Summary summary, List<string> others)
+    {
         text.Append($"""
 
-            ## Beside other databases
+            The table shows records per second after a warm-up. An insert counts once the second node has it. In parentheses is the CPU time per
+            record in µs: both nodes + the client. The baseline is what the named component achieves alone on this machine.
 
-            Replicated records, or reads, per second, after a warm-up; in brackets the microseconds of CPU that both nodes and the load took for each. All tables are
-            typed. The first node of each pair syncs before it answers; PostgreSQL's second node, fed by logical replication, does not wait for its disk. SQL servers
-            get single rows as prepared statements. Harper gets `insert` and `search_by_id`.
-            With pglogical both servers take writes. MongoDB's replica set gets `w:1, j:true` through its own driver.
-
-            {Head(["Work", .. others.Select(TitleOf), TitleOf("ours"), "Factor to the fastest other", "Limit of the machine"])}
+            {Head(["Workload", .. others.Append("ours").Select(Summary.TitleOf), "Ratio to the fastest other system", "Baseline"])}
 
             """);
         foreach (var row in RivalRow.All.Where(row => Has(summary, row.Name)))
@@ -44,18 +56,16 @@ internal static class RivalsPart
             var cells = string.Join(" | ", others.Append("ours").Select(Cell));
             text.Append($"| {row.Title} | {cells} | {N(ours / others.Max(Rate))} | {N(limit)} ({row.LimitTitle}) |\n");
         }
-
-        if (summary.All.Any(result => result.Delay is not null)) WriteDelays(text, summary);
     }
 
     private static void WriteDelays(StringBuilder text, Summary summary)
     {
         var systems = Measured(summary, [.. Others, "ours", BarePair.System.Id]);
+        if (systems.Contains(BarePair.System.Id))
+            text.Append("\nThe latency baseline is a pair of minimal servers that only fsync and forward each request.\n");
         text.Append($"""
 
-            Delays in milliseconds: p50 / p99 / p99.9. The bare pair only syncs each request and passes it on to a second sync, so it shows the machine's own part.
-
-            {Head(["Delay", .. systems.Select(TitleOf)])}
+            {Head(["Latency in ms: p50 / p99 / p99.9", .. systems.Select(Summary.TitleOf)])}
 
             """);
         foreach (var row in DelayRow.All.Where(row => Has(summary, row.Name)))
@@ -76,8 +86,15 @@ internal static class RivalsPart
 
     private static string Head(string[] titles) => $"| {string.Join(" | ", titles)} |\n|{string.Concat(titles.Select(_ => "---|"))}";
 
-    private static string TitleOf(string system) =>
-        system switch { "original" => "Original", "Galera" => "MariaDB Galera", "ours" => "This system", "bare" => "Bare pair", _ => system };
+    private static string SetupOf(string system) => system switch
+    {
+        "original" => "Harper receives fewer records than the others, so that its run takes about as long.",
+        "Galera" => "Galera certifies each write on both nodes before it commits.",
+        "PostgreSQL" => "PostgreSQL uses logical replication, and its subscriber does not wait for fsync.",
+        "pglogical" => "With pglogical, both servers accept writes.",
+        "MongoDB" => "MongoDB runs as a replica set with the write concern `w:1, j:true`.",
+        _ => "",
+    };
 
     private static string N(double? value) => MainTable.Number(value, "");
 }

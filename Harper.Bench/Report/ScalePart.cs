@@ -16,7 +16,7 @@ internal static class ScalePart
             ## Large tables
 
             `Harper.Bench -- scale` measures each operation once, on one node. Meanwhile another session updates a row of another table every 50 ms, and
-            *stall* is its longest wait. CPU times include those updates and JIT compilation. A cell with two figures has this system first, then PostgreSQL.
+            *stall* is its longest wait. CPU times include those updates and JIT compilation. Each cell shows Harper for .NET / PostgreSQL.
 
             | Operation | CPU, ms | CPU at a tenth of the size, ms | Elapsed, ms | Peak memory, MiB | Stall, ms |
             |---|---|---|---|---|---|

@@ -1,5 +1,6 @@
 using Harper.Bench.Growth;
 using Harper.Bench.Results;
+using Harper.Bench.Rows;
 
 namespace Harper.Bench.Report;
 
@@ -9,6 +10,19 @@ internal sealed class Summary(IReadOnlyList<Result> all)
     public static readonly string[] Systems = ["original", "ours"];
 
     public IReadOnlyList<Result> All => all;
+
+    /// <summary>The throughput rows that have a result.</summary>
+    public IEnumerable<RowSpec> ThroughputRows => RowSpec.All.Where(row => Systems.Any(system => Throughput(system, row.Name).Any()));
+
+    /// <summary>The display name for a system's key in the results file.</summary>
+    public static string TitleOf(string system) => system switch
+    {
+        "original" => "Harper",
+        "ours" => "Harper for .NET",
+        "Galera" => "MariaDB Galera",
+        "bare" => "Baseline",
+        _ => system,
+    };
 
     /// <summary>The facts of the runs that have results, the newest run first.</summary>
     public IEnumerable<Result> Facts => all.Where(result => result.Kind == Kinds.Facts && all.Any(other => other.Run == result.Run && other.Kind != Kinds.Facts)).Reverse();
@@ -55,7 +69,7 @@ internal sealed class Summary(IReadOnlyList<Result> all)
         .GroupBy(result => (result.Kind, result.Row, result.System))
         .Select(rows => Last(rows.Key.Kind, rows.Key.Row, rows.Key.System))
         .Where(last => last.All(result => result.Failure is not null) || (last[0].Kind == Kinds.Growth && last[^1].Failure is not null))
-        .Select(last => $"{last[^1].System} {last[^1].Row}: no figure, {last[^1].Failure}".Trim());
+        .Select(last => $"{TitleOf(last[^1].System)} `{last[^1].Row}` failed: {last[^1].Failure}".Trim());
 
     public static double? Median(IEnumerable<double> values)
     {

@@ -21,14 +21,14 @@ internal static class Recording
             {
                 Facts = new RunFacts(MachineFacts.Read(settings.Folder), options, systems.ToDictionary(system => system.Id, system => system.Version), remarks),
             });
-        recorder.Say($"{command}: {options}; run {run}{(resumed is null ? "" : " goes on")}");
+        recorder.Say($"{command}: {options}; run {run}{(resumed is null ? "" : " resumed")}");
         return recorder;
     }
 
     public static int End(RunRecorder recorder, BenchSettings settings)
     {
         BenchmarkReport.Write(settings.Docs, recorder.Log.All);
-        recorder.Say($"written: {settings.Docs}/benchmarks.md; {recorder.Failures} rows without a figure");
+        recorder.Say($"written: {settings.Docs}/benchmarks.md; {recorder.Failures} measurements failed");
         return recorder.Failures > 0 ? 1 : 0;
     }
 }

@@ -58,7 +58,7 @@ internal sealed class RunRecorder(string docs, ResultLog log, string run, int st
     }
 
     /// <summary>Measures the limit that the machine sets for a row.</summary>
-    public void Limit(string row, Func<double> measure) => Step($"limit of {row}", Kinds.Ceiling, row, null, 0, TimeSpan.FromMinutes(2), () => { }, add =>
+    public void Limit(string row, Func<double> measure) => Step($"baseline {row}", Kinds.Ceiling, row, null, 0, TimeSpan.FromMinutes(2), () => { }, add =>
     {
         var most = measure();
         add(new Result("", "", row, "", 0) { Ceiling = Math.Round(most) });

@@ -12,7 +12,7 @@ namespace Harper.Bench.Rivals;
 /// </summary>
 internal sealed class BarePair : IReplicatedTable, IDisposable
 {
-    public static readonly SystemUnderTest System = new("bare", "sockets and syncs", []);
+    public static readonly SystemUnderTest System = new("bare", "sockets and fsync", []);
 
     private const int RecordBytes = 200;
 
@@ -73,7 +73,7 @@ internal sealed class BarePair : IReplicatedTable, IDisposable
     {
         Span<byte> bytes = stackalloc byte[RecordBytes];
         socket.Send(bytes);
-        return socket.Receive(bytes) == sizeof(long) ? BitConverter.ToInt64(bytes) : throw new BenchFailure("the bare pair did not answer");
+        return socket.Receive(bytes) == sizeof(long) ? BitConverter.ToInt64(bytes) : throw new BenchFailure("the bare pair did not respond");
     }
 
     /// <summary>Opens a connection whose other end a thread serves, until the returned end is closed.</summary>

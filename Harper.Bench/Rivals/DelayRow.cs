@@ -19,9 +19,9 @@ internal sealed record DelayRow(string Name, string Title, Func<Func<IReplicated
 
     public static readonly DelayRow[] All =
     [
-        new("visible", "a lone insert, until the other node shows it", (makeTable, scale, _) => Visible(makeTable, scale)),
+        new("visible", "replication lag of an isolated insert", (makeTable, scale, _) => Visible(makeTable, scale)),
         VisibleAt(10), VisibleAt(30), VisibleAt(60),
-        new("steady", "answers at 60 % of a system's own highest rate, 4 connections", (makeTable, scale, _) => Steady(makeTable, scale)),
+        new("steady", "inserts at 60% of each system's peak throughput, 4 connections", (makeTable, scale, _) => Steady(makeTable, scale)),
     ];
 
     /// <summary>
@@ -56,7 +56,7 @@ internal sealed record DelayRow(string Name, string Title, Func<Func<IReplicated
 
     /// <summary>A system that cannot take the rate is left out, since its figure would only say how long the row lasted.</summary>
     private static DelayRow VisibleAt(int percent) =>
-        new($"visible-{percent}", $"the same at {percent} % of PostgreSQL's rate", (makeTable, scale, rate) => VisibleAt(percent, makeTable, scale, rate));
+        new($"visible-{percent}", $"lag at {percent}% of PostgreSQL's throughput", (makeTable, scale, rate) => VisibleAt(percent, makeTable, scale, rate));
 
     private static DelayFigures? VisibleAt(int percent, Func<IReplicatedTable> makeTable, double scale, CommonRate rate)
     {

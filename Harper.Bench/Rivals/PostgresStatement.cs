@@ -31,7 +31,7 @@ internal sealed partial class PostgresStatement : IDisposable
         var (status, rows) = (PQresultStatus(result), PQntuples(result));
         PQclear(result);
         if ((status, rows) is not ((CommandOk, _) or (TuplesOk, <= 1)))
-            throw new BenchFailure($"PostgreSQL answered with status {status} and {rows} rows: {Marshal.PtrToStringUTF8(PQerrorMessage(_connection))}");
+            throw new BenchFailure($"PostgreSQL responded with status {status} and {rows} rows: {Marshal.PtrToStringUTF8(PQerrorMessage(_connection))}");
         return status == CommandOk || rows == 1;
     }
 

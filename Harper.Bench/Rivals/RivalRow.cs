@@ -24,7 +24,7 @@ internal sealed record RivalRow(string Name, string Title, int Batch, int Connec
         new("read-64", "reads by key, 64 connections", 0, 64, 60_000),
         new("bulk", "batches of 1,000, no index, 4 connections", 1000, 4, 300_000),
         new("bulk-indexed", "batches of 1,000, every attribute indexed, 4 connections", 1000, 4, 150_000, Indexed: true),
-        new("catch-up", "catching up on batches of 100, from the start of the second node", 100, 4, 500_000) { CatchesUp = true },
+        new("catch-up", "catching up on batches of 100, including the second node's startup", 100, 4, 500_000) { CatchesUp = true },
     ];
 
     /// <summary>Such a row comes after all others, because it leaves the second node young.</summary>
@@ -34,14 +34,14 @@ internal sealed record RivalRow(string Name, string Title, int Batch, int Connec
     public string LimitTitle => Batch switch
     {
         0 => ExchangeCeiling.Title,
-        1 => "HTTP and a sync for all connections",
+        1 => "HTTP and a shared fsync",
         _ => "RocksDB alone",
     };
 
     public string LimitName => Batch == 0 ? ExchangeCeiling.NameFor(Connections) : "rivals-" + Name;
 
     public static string Describe(RivalFigures figures) =>
-        $"{figures.PerSecond:n0} per second, CPU {figures.CpuMicroseconds:n1} us (load {figures.CpuOfLoad:n1} us), p99 {figures.Answers.P99:n2} ms";
+        $"{figures.PerSecond:n0} per second, CPU {figures.CpuMicroseconds:n1} us (client {figures.CpuOfLoad:n1} us), p99 {figures.Answers.P99:n2} ms";
 
     public double Limit(string folder) => Batch switch
     {

@@ -47,7 +47,7 @@ internal static class JoinRun
         figures.WorstAnswerDuringCopyMs = figures.AnswersDuringCopy.Max;
         var (source, copy) = (TableDigest.Read(pair.ClientA, table), TableDigest.Read(client, table));
         if (source != copy || copy.Records != records)
-            throw new BenchFailure($"{records} records were to be copied, node a holds {source.Records} and the joined node {copy.Records}, digests {(source.Sum == copy.Sum ? "equal" : "differ")}: no figure");
+            throw new BenchFailure($"{records} records were to be copied, node a holds {source.Records} and the joined node {copy.Records}, digests {(source.Sum == copy.Sum ? "equal" : "differ")}");
         pair.ClientA.Run($$"""{"operation":"remove_node","hostname":"{{joining.Address}}"}""");
     }
 

@@ -37,7 +37,7 @@ internal static class ScriptRows
     [
         .. new[] { 4, 64 }.SelectMany(connections => new RestRow[]
         {
-            new($"js-trivial-{connections}", $"a constant answer, {connections} connections", "GET", connections, 120_000, _ => ("/Trivial/", null)),
+            new($"js-trivial-{connections}", $"a constant response, {connections} connections", "GET", connections, 120_000, _ => ("/Trivial/", null)),
             new($"js-typical-{connections}", $"a read by key and a search for 10 rows, {connections} connections", "GET", connections, 40_000, n => (Typical(n), null)),
             new($"js-write-{connections}", $"a read by key and a patch, {connections} connections", "POST", connections, 20_000, n => (Typical(n), """{"points":1}""")),
         }),

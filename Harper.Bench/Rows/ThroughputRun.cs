@@ -59,7 +59,7 @@ internal static class ThroughputRun
     }
 
     public static string Describe(ThroughputFigures figures) => string.Create(System.Globalization.CultureInfo.InvariantCulture,
-        $"{figures.Replicated:n0} records/s replicated, CPU per record {figures.CpuA:n1} + {figures.CpuB:n1} us (load {figures.CpuClient:n1} us, other programs {figures.OthersCores:n2} cores)");
+        $"{figures.Replicated:n0} records/s replicated, CPU per record {figures.CpuA:n1} + {figures.CpuB:n1} us (client {figures.CpuClient:n1} us, other programs {figures.OthersCores:n2} cores)");
 
     private static int Round(double records, int unit) => Math.Max(unit, (int)records / unit * unit);
 }

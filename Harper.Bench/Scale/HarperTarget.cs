@@ -25,7 +25,7 @@ internal sealed class HarperTarget : IScaleTarget
         _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(login));
     }
 
-    public string Name => "this system";
+    public string Name => "Harper for .NET";
 
     public string ConnectionString =>
         $"Host={Address};Port={Port};Database=data;Username={BenchNode.User};Password={BenchNode.Password};"

@@ -67,7 +67,7 @@ internal sealed class ShardedCluster(SystemUnderTest system, string folder, stri
 
         // Whatever was to reach the others has done so once they have confirmed a later write.
         Confirm(First, Create(null), 0);
-        if (!HasInFiles(_nodes[0].Node, mark)) throw new BenchFailure("the search does not find the record on its holder: no figure");
+        if (!HasInFiles(_nodes[0].Node, mark)) throw new BenchFailure("the search does not find the record on its holder");
         return _nodes.Skip(1).Count(node => HasInFiles(node.Node, mark));
     }
 

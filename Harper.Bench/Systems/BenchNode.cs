@@ -59,14 +59,14 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
         foreach (var part in system.Command) start.ArgumentList.Add(part);
         foreach (var (key, value) in Settings(routes)) start.Environment[key] = value;
         start.Environment["HOME"] = home;
-        if (Answers()) throw new BenchFailure($"something answers on {Operations} already: end it, or run this in a network namespace of its own (unshare -n)");
+        if (Answers()) throw new BenchFailure($"something listens on {Operations} already: end it, or run this in a network namespace of its own (unshare -n)");
         var watch = Stopwatch.StartNew();
         _process = Process.Start(start)!;
         RunningNodes.Add(_process);
         while (!Answers())
         {
             if (_process.HasExited) throw new BenchFailure($"node {name} of {system.Id} stopped while starting: {LastLines()}");
-            if (watch.Elapsed > StartDeadline) throw new BenchFailure($"node {name} of {system.Id} did not answer within {StartDeadline.TotalSeconds:0} s");
+            if (watch.Elapsed > StartDeadline) throw new BenchFailure($"node {name} of {system.Id} did not respond within {StartDeadline.TotalSeconds:0} s");
             Thread.Sleep(5);
         }
 

@@ -89,7 +89,7 @@ internal sealed class BenchPair : IDisposable
         {
             var read = table.Read(Enumerable.Range(from, Math.Min(atOnce, measured - from)).Select(i => key(first + i)));
             var (a, b) = (TableDigest.Read(ClientA, read), TableDigest.Read(ClientB, read));
-            if (a != b || a.Records != Math.Min(atOnce, measured - from)) throw new BenchFailure($"{System.Id}: records that were measured differ in {table.Name}: no figure");
+            if (a != b || a.Records != Math.Min(atOnce, measured - from)) throw new BenchFailure($"{System.Id}: records that were measured differ in {table.Name}");
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class BenchPair : IDisposable
         WaitForCount(table, records);
         var (a, b) = (TableDigest.Read(ClientA, table), TableDigest.Read(ClientB, table));
         if (a != b || a.Records != records)
-            throw new BenchFailure($"{System.Id}: {records} records were sent to {table.Name}, node a holds {a.Records} and node b {b.Records}, digests {(a.Sum == b.Sum ? "equal" : "differ")}: no figure");
+            throw new BenchFailure($"{System.Id}: {records} records were sent to {table.Name}, node a holds {a.Records} and node b {b.Records}, digests {(a.Sum == b.Sum ? "equal" : "differ")}");
     }
 
     private void WaitForCount(BenchTable table, long records) => Wait.Until(

@@ -24,7 +24,7 @@ internal static class OurBuild
     public static SystemUnderTest Publish(Repository repository, Action<string> say)
     {
         var folder = Path.Combine(AppContext.BaseDirectory, "published");
-        say("publishing this system, compiled ahead of time");
+        say("publishing Harper for .NET, compiled ahead of time");
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         Publish(repository.Root, folder, Path.Combine(AppContext.BaseDirectory, "publishing"));
         var revision = Measure.Tool.Run("git", "-C", repository.Root, "describe", "--always", "--dirty")?.Trim();

@@ -88,7 +88,7 @@ internal sealed class ModelCluster
 
         Rest();
         if (_nodes.Exists(node => node.Engine.Counts.Rows[Table] != _records) || !_running.Values.All(link => link.IsConfirmed))
-            throw new BenchFailure("a node lacks records, or has not confirmed them: no figure");
+            throw new BenchFailure("a node lacks records, or has not confirmed them");
         return TakeTraffic();
     }
 

@@ -29,15 +29,18 @@ internal sealed record PgbenchWorkload(bool IsSelectOnly, string Protocol)
 /// <param name="programs">The folder of PostgreSQL's programs.</param>
 internal sealed partial class Pgbench(string programs)
 {
-    public const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
+    public const string DefaultSteps = "dtgvp";
+
+    private const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
         + "SELECT sum(tbalance) FROM pgbench_tellers UNION ALL SELECT sum(bbalance) FROM pgbench_branches UNION ALL "
         + "SELECT sum(delta) FROM pgbench_history) sums";
 
+    /// <param name="steps">The value of <c>--init-steps</c>.</param>
     /// <returns>How long it took.</returns>
-    public TimeSpan Fill(IBank bank, int scale)
+    public TimeSpan Fill(IBank bank, int scale, string steps = DefaultSteps)
     {
         var began = Stopwatch.GetTimestamp();
-        var output = Run("pgbench", "--initialize", "--quiet", $"--scale={scale}", bank.Connections[0]);
+        var output = Run("pgbench", "--initialize", "--quiet", $"--init-steps={steps}", $"--scale={scale}", bank.Connections[0]);
         return output.Contains("done in", StringComparison.Ordinal) ? Stopwatch.GetElapsedTime(began)
             : throw new BenchFailure($"pgbench -i failed: {output}");
     }
@@ -45,8 +48,12 @@ internal sealed partial class Pgbench(string programs)
     public TransferFigures Measure(IBank bank, PgbenchWorkload workload, int clients, int seconds)
     {
         var script = workload.IsSelectOnly ? "select-only" : "tpcb-like";
-        var figures = Measure(bank, [$"--builtin={script}", $"--protocol={workload.Protocol}"], clients, seconds);
-        return workload.IsSelectOnly || Ask(bank, SumsAgree) == "1" ? figures : throw new BenchFailure("the sums differ: no figure");
+        return Measure(bank, [$"--builtin={script}", $"--protocol={workload.Protocol}"], clients, seconds);
+    }
+
+    public void CheckBalances(IBank bank)
+    {
+        if (Ask(bank, SumsAgree) != "1") throw new BenchFailure("the account, teller and branch balances differ from the history");
     }
 
     /// <summary>What psql prints for a statement: its rows or its error.</summary>
@@ -63,7 +70,7 @@ internal sealed partial class Pgbench(string programs)
             default, TaskCreationOptions.LongRunning, TaskScheduler.Default)).ToList();
         var results = runs.ConvertAll(run => Result().Match(run.Result) is { Success: true } result && !run.Result.Contains("aborted", StringComparison.Ordinal)
             ? (Count: Number(result, "count"), Rate: Number(result, "rate"))
-            : throw new BenchFailure($"a transaction failed, so there is no figure: {run.Result}"));
+            : throw new BenchFailure($"a transaction failed: {run.Result}"));
         return new TransferFigures(results.Sum(result => result.Rate), (CpuSeconds() - cpu) * 1000 / results.Sum(result => result.Count));
 
         double CpuSeconds() => bank.ProcessIds.Sum(ProcessUsage.CpuSecondsWithChildren);

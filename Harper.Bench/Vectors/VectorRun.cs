@@ -42,7 +42,7 @@ internal sealed class VectorRun(VectorSet set, string folder)
         using var connection = new RawConnection(node.Operations);
         for (var round = 0; round < WarmUpRounds; round++) set.RecallOf(Search);
         QueryCost.AwaitRest(node.ProcessId);
-        return new VectorFigures("this system", load, insert, EachSearch(node.ProcessId, Search), set.RecallOf(Search));
+        return new VectorFigures("Harper for .NET", load, insert, EachSearch(node.ProcessId, Search), set.RecallOf(Search));
 
         // The index takes vectors in when it is next searched, and the store merges its files later, so both count as part of the inserts.
         void Insert(IEnumerable<int> keys)
