@@ -46,5 +46,7 @@ if [ "$1" = write ]; then
   post repos/ann/atlas/issues/2 '{"state": "closed"}' -X PATCH
 else
   get 'api/v1/repos/ann/atlas/issues?q=rivers&labels=bug' | grep -oE '"(title|comments)":[^,]*'
-  for page in ann explore/repos ann/atlas ann/atlas/issues ann/atlas/issues/1 ann/atlas/activity api/v1/users/ann/heatmap; do quietly get $page; done
+  for page in ann explore/repos ann/atlas ann/atlas/issues ann/atlas/issues/1 ann/atlas/activity api/v1/users/ann/heatmap; do
+    get $page -o page.html -w "$page %{http_code}\n" | grep ' 200$' || { echo "$page failed"; exit 1; }
+  done
 fi

@@ -28,6 +28,7 @@ else
   browser = ActionDispatch::Integration::Session.new(Rails.application)
   %w[/projects/atlas /issues?group_by=tracker /issues/1 /issues/gantt /time_entries /activity /search?q=rivers].each do |page|
     puts "#{page} #{browser.get(page)} #{browser.response.body.include?('Nile')}"
+    abort "#{page} failed" unless browser.response.ok?
   end
 end
 END
