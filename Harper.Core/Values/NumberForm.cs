@@ -15,6 +15,10 @@ internal static class NumberForm
         return integer == value && integer is >= int.MinValue and <= uint.MaxValue ? Write(into, integer) : WriteFloat(into, value);
     }
 
+    /// <summary>Also keeps the sign of a zero. Keys and comparisons ignore that sign.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int WriteSigned(Span<byte> into, double value) => value == 0 && double.IsNegative(value) ? WriteFloat(into, value) : Write(into, value);
+
     public static int Write(Span<byte> into, long value)
     {
         switch (value)

@@ -31,6 +31,9 @@ public readonly ref struct ValueWriter(IBufferWriter<byte> output)
 
     public void Number(long value) => output.Advance(NumberForm.Write(output.GetSpan(NumberForm.MaxBytes), value));
 
+    /// <inheritdoc cref="NumberForm.WriteSigned"/>
+    internal void SignedNumber(double value) => output.Advance(NumberForm.WriteSigned(output.GetSpan(NumberForm.MaxBytes), value));
+
     /// <summary>Writes a float64 in 9 bytes whatever its value, as the slots for times need it.</summary>
     public void FixedNumber(double value) => output.Advance(NumberForm.WriteFloat(output.GetSpan(NumberForm.MaxBytes), value));
 

@@ -69,7 +69,7 @@ internal static class SqlCodec
         switch (value)
         {
             case null: writer.Null(); break;
-            case double number: writer.Number(number); break;
+            case double number: writer.SignedNumber(number); break;
             case string text: writer.Text(text.AsSpan()); break;
             case bool truth: writer.Boolean(truth); break;
             case BigInteger whole: writer.BigInteger(whole); break;

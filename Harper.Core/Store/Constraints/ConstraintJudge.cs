@@ -181,15 +181,16 @@ internal sealed class ConstraintJudge(RowSpace rows)
         var values = reference.InParent.ValuesOf(before, rows.Expressions);
         var kept = change.After is { } after ? reference.InParent.ValuesOf(after, rows.Expressions) : null;
         if (Array.Exists(values, StoredValues.IsNull)) return null;
-        return AreSame(reference.InParent, kept, values) && !ChangesCase(reference, kept!, values) ? null : values;
+        return AreSame(reference.InParent, kept, values) && !ChangesForm(reference, kept!, values) ? null : values;
     }
 
-    /// <summary>A citext key that only changes its case still equals the old one, but takes the action of ON UPDATE.</summary>
-    private static bool ChangesCase(Reference reference, ReadOnlyMemory<byte>[] after, ReadOnlyMemory<byte>[] before)
+    /// <summary>A citext key in another case, or a zero with another sign, still equals the old one, but takes the action of ON UPDATE.</summary>
+    private static bool ChangesForm(Reference reference, ReadOnlyMemory<byte>[] after, ReadOnlyMemory<byte>[] before)
     {
         if (reference.Key.OnUpdate == ReferentialAction.NoAction) return false;
         for (var index = 0; index < before.Length; index++)
-            if (reference.InParent.Types[index]?.Family == TypeFamily.Citext && !before[index].Span.SequenceEqual(after[index].Span)) return true;
+            if (reference.InParent.Types[index]?.Family is TypeFamily.Citext or TypeFamily.Real or TypeFamily.Double
+                && !before[index].Span.SequenceEqual(after[index].Span)) return true;
         return false;
     }
 

@@ -124,10 +124,7 @@ internal sealed class DeclaredRecords
     public static void Append(object? value, RecordBuffer to)
     {
         var start = to.Length;
-
-        // Adding zero turns minus zero into the zero that indexes know.
-        if (value is double number) new ValueWriter(to).Number(number + 0.0);
-        else SqlCodec.Encode(value, new ValueWriter(to));
+        SqlCodec.Encode(value, new ValueWriter(to));
         if (Counter.TryReadAdd(to.Written[start..], out _)) throw PgError.NotServed("a JSON object with __op__");
     }
 

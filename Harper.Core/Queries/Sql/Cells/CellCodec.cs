@@ -37,7 +37,7 @@ internal static class CellCodec
 
     public static void Write(in Cell cell, ByteBuilder to)
     {
-        if (cell.IsNumber) to.Advance(NumberForm.Write(to.GetSpan(NumberForm.MaxBytes), cell.Number));
+        if (cell.IsNumber) to.Advance(NumberForm.WriteSigned(to.GetSpan(NumberForm.MaxBytes), cell.Number));
         else if (cell.IsText) new ValueWriter(to).Text(cell.Text);
         else if (cell.IsNull) to.Byte(Token.Null);
         else if (cell.IsNumeric) new ValueWriter(to).Date(cell.Number);

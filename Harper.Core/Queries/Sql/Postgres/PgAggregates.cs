@@ -60,6 +60,7 @@ internal static class PgAggregates
         {
             if (value is not object?[] { Length: >= 2 } pair || Array.IndexOf(pair, null) >= 0) return 0;
             var (one, other) = (PgValue.Float(pair[0]!), PgValue.Float(pair[1]!));
+            if (!double.IsFinite(one) || !double.IsFinite(other)) throw PgError.NotServed("a variance or correlation of infinite floats");
             (_count, _ones, _others) = (_count + 1, _ones + one, _others + other);
             if (_count > 1) _products += ((one * _count) - _ones) * ((other * _count) - _others) / (_count * (_count - 1));
             return 0;

@@ -17,7 +17,7 @@ internal sealed class RealDescriptor() : TypeDescriptor(TypeFamily.Real, new(700
     public override string OpenApiFormat => "float";
 
     /// <summary>A real is stored with the digits that it is shown with, so that 0.1 comes back as 0.1. That keeps the order.</summary>
-    public static double Stored(float real) => double.Parse(real.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture) + 0d;
+    public static double Stored(float real) => double.Parse(real.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
 
     public override string PlainType(ColumnType type) => "Float";
 
@@ -27,7 +27,7 @@ internal sealed class RealDescriptor() : TypeDescriptor(TypeFamily.Real, new(700
     {
         var isNumber = float.TryParse(ColumnValues.TextOf(value), NumberStyles.Float, CultureInfo.InvariantCulture, out var real);
         if (!isNumber || !float.IsFinite(real)) return false;
-        new ValueWriter(into).Number(Stored(real));
+        new ValueWriter(into).SignedNumber(Stored(real));
         return true;
     }
 }

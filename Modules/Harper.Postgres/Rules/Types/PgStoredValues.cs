@@ -47,7 +47,12 @@ internal sealed class PgStoredValues(ColumnType column, PgType type)
     };
 
     /// <summary>A single value in the stored form. One that the column could not hold equals no stored value, but has its place among them.</summary>
-    public object? Spelled(object value) => _codec.ToStored(value, _single);
+    public object? Spelled(object value)
+    {
+        // Integers are computed as doubles, but only floats have a negative zero.
+        if (value is double number && number == 0 && double.IsNegative(number) && _element.Form != PgForm.Float) value = 0d;
+        return _codec.ToStored(value, _single);
+    }
 
     private object? WriteOne(object value) => PgNonFinite.Of(value) is null ? Spelled(Fitted(value)!) : throw PgNonFinite.NotStored();
 

@@ -34,7 +34,7 @@ internal sealed class FloatCodec : PgCodec
     public override object? FromStored(object stored, ColumnType column, PgType type)
     {
         if (stored is not (double or BigInteger)) return null;
-        if (PgNonFinite.Of(stored) is not null) return stored;
+        if (stored is 0d || PgNonFinite.Of(stored) is not null) return stored;
 
         // Rounding the stored double again could miss the real whose digits it has.
         return type == PgType.Float4 ? float.Parse(PgValue.Text(stored), CultureInfo.InvariantCulture) : PgValue.Float(stored);
