@@ -1,20 +1,53 @@
-using Harper.Core.Schema;
+using Harper.Core.Identity;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Postgres;
 
-public sealed class NewerBuiltInSpecs
+[Slow]
+public sealed class NewerBuiltInSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
+    private const string Table = "CREATE TABLE t (b bytea, s text, j jsonb, a int[], scale int)";
+
     [Theory]
     [InlineData("length(SHA224 (b)) = 28", true)]
-    [InlineData("('x' || h)::bit(8)::int > 0", true)]
-    [InlineData("CAST(t AS time with time zone) IS NULL", true)]
+    [InlineData("md5(b) <> ''", true)]
+    [InlineData("md5(s) <> ''", false)]
+    [InlineData("array_position(a, 1, 2) > 0", true)]
+    [InlineData("array_position(a, 1) > ln(2.0)", false)]
+    [InlineData("scale > gcd(4, 6)", true)]
+    [InlineData("('x' || s)::bit(8)::int > 0", true)]
+    [InlineData("CAST(s AS time with time zone) IS NULL", true)]
+    [InlineData("s::citext = 'a'", true)]
+    [InlineData("to_tsvector('simple', s) IS NULL", true)]
+    [InlineData("a <> '{{1}}'", true)]
+    [InlineData("a <> ARRAY[a]", true)]
     [InlineData("j @? '$.a ? (@ > 1)'", true)]
     [InlineData("j @? '$.\"a?\"[*]'", false)]
-    [InlineData("scale > 0 AND name <> 'it''s a scale (1)' AND \"host (a)\" <> $$@@$$", false)]
-    [InlineData("CURRENT_USER", true)]
-    [InlineData("user_id > 0 AND \"user\" <> t.user", false)]
-    [InlineData("current_timestamp::time without time zone", false)]
-    public void Only_what_an_earlier_release_cannot_compute_should_need_an_upgraded_cluster(string expression, bool isNewer) =>
-        Assert.Equal(isNewer, NewerBuiltIns.FeatureOf(expression) is not null);
+    [InlineData("scale > 0 AND s <> 'it''s a scale (1)::citext' AND concat(s, 1, 2) LIKE $$@@$$", false)]
+    [InlineData("current_timestamp::time without time zone IS NULL", false)]
+    public async Task Only_what_an_earlier_release_cannot_compute_should_need_an_upgraded_cluster(string condition, bool isNewer)
+    {
+        Assert.Equal(isNewer, await NeedsUpgradeAsync($"ALTER TABLE t ADD CHECK ({condition})"));
+        Assert.Equal(isNewer, await NeedsUpgradeAsync($"CREATE VIEW v AS SELECT s FROM t WHERE {condition}"));
+    }
+
+    [Theory]
+    [InlineData("ALTER TABLE t ALTER s SET DEFAULT CURRENT_USER", true)]
+    [InlineData("CREATE VIEW v AS SELECT CURRENT_USER, row_to_json(t) FROM t", false)]
+    [InlineData("ALTER TABLE t ALTER s SET DEFAULT uuidv7(); ALTER TABLE t ALTER s DROP DEFAULT", false)]
+    [InlineData("ALTER TABLE t ALTER s SET DEFAULT uuidv7(); CREATE TABLE u (LIKE t INCLUDING ALL); DROP TABLE t", true)]
+    [InlineData("ALTER TABLE t ADD g text GENERATED ALWAYS AS (md5(b)) STORED", true)]
+    [InlineData("CREATE INDEX ON t (md5(b)); ALTER TABLE t RENAME b TO c", true)]
+    [InlineData("CREATE INDEX ON t (md5(s)); ALTER TABLE t ALTER s TYPE bytea USING b", true)]
+    public async Task The_need_for_an_upgraded_cluster_should_follow_the_expression(string statements, bool isNewer) =>
+        Assert.Equal(isNewer, await NeedsUpgradeAsync(statements));
+
+    private async Task<bool> NeedsUpgradeAsync(string statements)
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        var answer = await probe.AskAsync($"DROP TABLE IF EXISTS t, u CASCADE; {Table}; {statements}");
+        Assert.False(answer.Contains("error", StringComparison.Ordinal), probe.Complaint);
+        return kennel.Node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Schema.HasExtendedFeatures;
+    }
 }

@@ -16,18 +16,7 @@ public sealed partial class UserTypeSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("domains", @"\dD code")]
     public async Task A_script_and_its_dump_should_give_the_same_as_in_PostgreSQL(string name, string describe)
     {
-        var pair = await DatabasePair.CreateAsync(kennel, name);
-        using PgProbe real = await PgProbe.LogInToAsync(pair.Real, name), ours = await PgProbe.LogInToAsync(pair.Ours, name);
-        var path = Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "UserTypes", name + ".sql");
-        List<string> differences = [];
-        foreach (var sql in File.ReadLines(path).Where(line => !line.StartsWith("--", StringComparison.Ordinal)))
-        {
-            var expected = sql[0] == '!' ? "error 0A000; ready I" : await AskAsync(real, sql);
-            var actual = await AskAsync(ours, sql.TrimStart('!'));
-            if (expected != actual) differences.Add($"{sql}\n  {expected}\n  {actual}\n  {ours.Complaint}");
-        }
-
-        Assert.True(differences.Count == 0, string.Join('\n', differences));
+        var pair = await CompareAsync(name);
         DatabasePair.AssertSame(await pair.RunAsync(pair.Real, "psql", "-Xc", describe), await pair.RunAsync(pair.Ours, "psql", "-Xc", describe));
 
         // PostgreSQL's dump goes into the node, and the node's dump of that goes back.
@@ -38,6 +27,11 @@ public sealed partial class UserTypeSpecs(Kennel kennel) : IClassFixture<Kennel>
         DatabasePair.AssertSame(await DumpAsync(pair), await DumpAsync(copy));
         DatabasePair.AssertSame(await DumpAsync(pair), await DumpAsync(direct));
     }
+
+    [Theory]
+    [InlineData("dependencies")]
+    [InlineData("zeros")]
+    public async Task Each_statement_should_give_the_same_as_in_PostgreSQL(string name) => await CompareAsync(name);
 
     [Fact]
     public async Task Npgsql_should_load_the_types_and_exchange_their_binary_values()
@@ -118,6 +112,23 @@ public sealed partial class UserTypeSpecs(Kennel kennel) : IClassFixture<Kennel>
         var loop = $"FOR i IN 1..1000 LOOP SELECT {fields} INTO r WHERE false; END LOOP";
         Assert.Equal("error 54000; ready I", await probe.AskAsync($"DO 'DECLARE r record; BEGIN SELECT 1 a INTO r; {loop}; END'"));
         Assert.Contains("a row type", probe.Complaint);
+    }
+
+    private async Task<DatabasePair> CompareAsync(string name)
+    {
+        var pair = await DatabasePair.CreateAsync(kennel, name);
+        using PgProbe real = await PgProbe.LogInToAsync(pair.Real, name), ours = await PgProbe.LogInToAsync(pair.Ours, name);
+        var path = Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "UserTypes", name + ".sql");
+        List<string> differences = [];
+        foreach (var sql in File.ReadLines(path).Where(line => !line.StartsWith("--", StringComparison.Ordinal)))
+        {
+            var expected = sql[0] == '!' ? "error 0A000; ready I" : await AskAsync(real, sql);
+            var actual = await AskAsync(ours, sql.TrimStart('!'));
+            if (expected != actual) differences.Add($"{sql}\n  {expected}\n  {actual}\n  {ours.Complaint}");
+        }
+
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
+        return pair;
     }
 
     private static async Task<string> AskAsync(PgProbe probe, string sql)

@@ -123,9 +123,11 @@ internal sealed record ViewDeclaration(string Name, string Query) : Declaration(
     /// <summary>The tables and views of its database that it reads.</summary>
     public ImmutableArray<Source> Reads { get; init; } = [];
 
+    public ExpressionNeeds? Needs { get; init; }
+
     internal override string RowKey => $"view/{Name}";
 
-    internal override string? ExtendedFeature => UserTypes.FeatureOf(Columns) ?? TextSearchUse.FeatureOf(Columns, [Query]);
+    internal override string? ExtendedFeature => UserTypes.FeatureOf(Columns) ?? Needs?.Feature;
 
     internal override IEnumerable<string> RequiredRoutines => RoutineReferences.IdsIn(Query);
 

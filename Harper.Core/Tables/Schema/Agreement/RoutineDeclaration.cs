@@ -27,7 +27,7 @@ internal sealed record RoutineDeclaration(string Name, string Id) : Declaration(
     /// <summary>The body begins with RETURN or BEGIN ATOMIC, and was not written as a string.</summary>
     public bool HasStandardBody { get; init; }
 
-    /// <summary>The tables and views that a standard body depends on.</summary>
+    /// <summary>The tables, views and types that a standard body depends on.</summary>
     public ImmutableArray<string> Relations { get; init; } = [];
 
     public RoutineVolatility Volatility { get; init; }

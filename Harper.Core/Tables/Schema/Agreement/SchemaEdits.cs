@@ -47,7 +47,7 @@ internal static class SchemaEdits
         ImmutableArray<string> All(ImmutableArray<string> columns) => columns.Contains(old) ? [.. columns.Select(One)] : columns;
 
         DeclaredExpression? Respelled(DeclaredExpression? expression) =>
-            expression?.Columns.Contains(old) == true ? new DeclaredExpression(respell(expression.Text), All(expression.Columns)) : expression;
+            expression?.Columns.Contains(old) == true ? expression with { Text = respell(expression.Text), Columns = All(expression.Columns) } : expression;
     }
 
     /// <summary>With it go the indexes and constraints of its table that read it, the foreign keys that point at it, and the sequences that it owns.</summary>

@@ -63,8 +63,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     internal override string? ExtendedFeature => IsMaterializedView ? "a materialized view"
         : Triggers is not null ? "a trigger"
         : RowSecurity is not null ? "row-level security"
-        : UserTypes.FeatureOf(Columns) ?? TextSearchUse.FeatureOf(Columns, Expressions.Select(expression => expression.Text))
-            ?? NewerBuiltIns.FeatureOf(this);
+        : UserTypes.FeatureOf(Columns) ?? Expressions.Select(expression => expression.Needs)
+            .Concat(Columns.Select(column => column.DefaultNeeds)).FirstOrDefault(needs => needs is not null)?.Feature;
 
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
 

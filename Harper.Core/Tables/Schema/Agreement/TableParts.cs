@@ -2,6 +2,11 @@ using System.Collections.Immutable;
 
 namespace Harper.Core.Schema;
 
+/// <summary>What a stored expression needs, as the binder found when it was declared. Most need nothing, and store no such record.</summary>
+/// <param name="Feature">Names the first function or type that needs storage format 15.</param>
+/// <param name="Session">Only a SQL session can compute it.</param>
+internal sealed record ExpressionNeeds(string Feature, bool Session = false);
+
 /// <summary>An expression in PostgreSQL's dialect, with the columns that it reads.</summary>
 internal sealed record DeclaredExpression(string Text, ImmutableArray<string> Columns)
 {
@@ -10,6 +15,8 @@ internal sealed record DeclaredExpression(string Text, ImmutableArray<string> Co
     /// entries were computed from it.
     /// </summary>
     internal const string CollationSchema = "pg_collations";
+
+    public ExpressionNeeds? Needs { get; init; }
 }
 
 internal enum IdentityKind : byte { None, ByDefault, Always }
@@ -41,6 +48,8 @@ internal sealed record ColumnDeclaration(string Name, ColumnType Type)
 
     /// <summary>In PostgreSQL's dialect; null: it has none, or a <see cref="Sequence"/>.</summary>
     public string? Default { get; init; }
+
+    public ExpressionNeeds? DefaultNeeds { get => Default is null ? null : field; init; }
 
     /// <summary>Set if <see cref="Default"/> is a copy of its domain's.</summary>
     public bool? InheritsDefault { get; init; }

@@ -27,6 +27,8 @@ internal sealed record DomainDeclaration(string Name, ColumnType BaseType) : Typ
 
     public string? Default { get; init; }
 
+    public ExpressionNeeds? DefaultNeeds { get; init; }
+
     public ImmutableArray<CheckDeclaration> Checks { get; init; } = [];
 
     internal override IEnumerable<string> RequiredRoutines => UserTypes.TextsOf(this).SelectMany(RoutineReferences.IdsIn);
@@ -39,6 +41,8 @@ internal static partial class UserTypes
 
     public static string? FeatureOf(ImmutableArray<ColumnDeclaration> columns) =>
         columns.Any(column => column.Type.IsCompositeOrDomain) ? Feature
+        : columns.Any(column => column.Type.Family is TypeFamily.TsVector or TypeFamily.TsQuery or TypeFamily.Regconfig or TypeFamily.Citext)
+            ? "full-text search or citext"
         : columns.Any(column => column.Type.Family == TypeFamily.TimeTz) ? "a column of type time with time zone" : null;
 
     public static DomainDeclaration? Domain(this DatabaseSchema schema, string name) =>
@@ -67,13 +71,14 @@ internal static partial class UserTypes
         _ => [],
     };
 
-    /// <summary>The stored expressions and queries that its author wrote.</summary>
+    /// <summary>The stored expressions and queries that its author wrote. Policies are left out, because they cannot cast to a user-defined type.</summary>
     public static IEnumerable<string> TextsOf(Declaration declared) => (declared switch
     {
         TableDeclaration table => table.Columns.Select(column => column.OwnDefault).Concat(table.AllTriggers.Select(trigger => trigger.Condition))
             .Concat((table with { Checks = [.. table.OwnChecks] }).Expressions.Select(expression => expression.Text)),
         ViewDeclaration view => [view.Query],
         DomainDeclaration domain => domain.Checks.Select(string? (check) => check.Condition.Text).Append(domain.Default),
+        RoutineDeclaration routine => routine.Parameters.Select(parameter => parameter.Default),
         _ => [],
     }).OfType<string>();
 

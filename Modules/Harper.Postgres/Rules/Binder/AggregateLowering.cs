@@ -36,6 +36,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         _order = call.Order.ConvertAll(term => new OrderTerm(new Comparisons(scope).SortKey(_inner.Lower(term.Value)).Value, term.Direction));
         _filter = call.Filter is null ? null : _inner.Condition(call.Filter, "FILTER").Value;
         _over = call.Over is null ? null : new WindowLowering(_inner, _at).Lower(call.Over);
+        if (call.Name == "array_agg" && values is [{ Type.Element: not null }]) _statement.Collected?.AddFeature(MatrixFunctions.Feature);
         if (call.IsWithinGroup) return OfOrder(values);
         var result = Names.Contains(call.Name) ? Aggregate([.. values.Select(value => value.Type == Unknown ? _statement.Convert(value, Text) : value)])
             : OfWindow(values);

@@ -32,7 +32,9 @@ internal sealed class CalledRows
             var item = list.From(alias, Lowered.NameOf(Lists.Count), one.At);
             var name = one.Name.Contains("_array_elements") ? "value" : (ReferenceEquals(one, call) ? written.Alias : null) ?? one.Name;
             if (routine is not null) name = routine.OutputName ?? written.Alias ?? one.Path![^1].Value;
-            columns.AddRange(item.Type.Fields is [] && !one.IsProcedure ? [new PgOutput(name, item)] : FieldsOf(item));
+            var fields = routine is null || written.Definitions is [] ? FieldsOf(item)
+                : FieldsOf(item).Zip(written.Definitions, (output, column) => Sized(output, column.Type.Sizes, statement));
+            columns.AddRange(item.Type.Fields is [] && !one.IsProcedure ? [new PgOutput(name, item)] : fields);
             if (item.Type.IsComposite) rowType = item.Type;
             Lists.Add(list.Value);
         }
@@ -55,6 +57,14 @@ internal sealed class CalledRows
     /// <summary>The rows of a call that reads no table beside it.</summary>
     public TableSource Alone() => _series is not null ? Lowered.SourceOf(_series, _alias) with { Columns = [Lowered.NameOf(0)] }
         : Lowered.SourceOf(MadeRows.Expanded(new SelectStatement(Lowered.ItemsOf(Lists), [], null), Lists.Count, least: 0), _alias);
+
+    /// <summary>Applies the type modifier of a column definition list, as in <c>AS t (price numeric(4, 2))</c>.</summary>
+    private static PgOutput Sized(PgOutput column, int[] sizes, PgLowering statement)
+    {
+        if (sizes is []) return column;
+        var fit = PgCasts.Sizing(column.Type, sizes, CastPlace.Assignment);
+        return column with { Value = statement.Map($"fit {string.Join(' ', sizes)}", column.Value, column.Type, fit) };
+    }
 
     private static Typed Counted(int at, Typed[] arguments, PgLowering statement, out Series? series)
     {

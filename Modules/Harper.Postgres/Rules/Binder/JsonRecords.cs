@@ -17,6 +17,7 @@ internal static class JsonRecords
         var (call, statement) = (written.Call, scope.Statement);
         if (call.Name.Split('_') is not [("json" or "jsonb") and var json, "to", ("record" or "recordset") and var shape] || call.Arguments is not [var source])
             throw PgError.NotServed($"a column definition list for {call.Name}", "use jsonb_to_record or jsonb_to_recordset", call.At);
+        statement.Collected?.AddFeature($"the function {call.Name}");
         var columns = written.Definitions.ConvertAll(one => ColumnOf(one.Name, one.Type, statement.Context.Catalog));
         var type = PgType.RecordOf([.. columns.Select(column => (column.Name, column.Type))]);
         var document = statement.Convert(scope.Lower(source), PgType.Find(json)!);

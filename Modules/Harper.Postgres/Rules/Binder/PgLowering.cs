@@ -24,6 +24,9 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
 
     public SqlRun Run => run;
 
+    /// <summary>Null unless the text that is being lowered is to be stored.</summary>
+    public BoundConstants? Collected => _constants;
+
     /// <summary>A name is tried on some tables alone, where it must not pass for a whole row.</summary>
     public bool IsNarrowing { get; set; }
 
@@ -60,6 +63,9 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
         for (var place = 0; place < types.Length; place++) types[place] = CurrentType(PgColumnTypes.Resolved(types[place], context.Catalog), context);
+
+        // The catalog of an index has only the schemas of its functions.
+        if (statement.ExtensionSchemas is { } schemas && context.InlineDepth == 0) PgExtensionParser.RequireSchemas(schemas, context.Catalog);
         var relations = ViewLowering.RelationsOf(statement, context.Catalog);
         List<Reading.TableChecks>? unproven = null;
         foreach (var (place, (relation, reader)) in relations.Index())
@@ -227,7 +233,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         var given = Array.ConvertAll(arguments, argument => argument.Offered);
         if (PgFunction.Choose(name, given) is { } choice) return choice;
         var isKnown = PgFunction.Named(name).Any() && !given.Contains(PgType.Bytea) && !given.Contains(PgType.Inet)
-            && name is not ("timezone" or "parse_ident") && !name.StartsWith("jsonb_path", StringComparison.Ordinal)
+            && name is not ("timezone" or "parse_ident" or "array_fill") && !name.StartsWith("jsonb_path", StringComparison.Ordinal)
             && !(name == "@@" && given.Contains(PgType.Jsonb)) && !(name == "<->" && !given.Contains(PgType.Tsquery));
         throw isKnown || !(PgLexer.IsSign(name[0]) || RoutineLookup.IsBuiltIn(name) || PostgresFunctionNames.Has(name)) ? Undefined(at, name, given)
             : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}({string.Join<PgType>(", ", given)})", at: at);
@@ -247,6 +253,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         if (name == "set_config" && !OnlySets) throw PgError.NotServed("set_config within a query", "give it a SELECT of its own", at);
         name = Collation.VariantOf(name, arguments);
         var choice = Choose(at, name, arguments);
+        _constants?.AddCall(name, choice, arguments);
         if (choice.Result.Element is not null && name != "[:]" && Array.Exists(arguments, value => value.Type == PgType.TriggerArguments))
             throw PlTriggerVariables.LowerBoundLost("building an array from");
         var function = PgFunctionCatalog.Find(new(name, choice.Types, choice.Result), choice)!;

@@ -134,6 +134,7 @@ internal sealed class TermLowering(PgScope scope)
     private Typed Cast(PgTerm.Cast cast)
     {
         cast = cast with { Type = PgColumnTypes.Resolved(cast.Type, _statement.Context.Catalog, cast.At) };
+        _statement.Collected?.AddFeature(BaselineCatalog.FeatureOf(cast.Type));
         if (cast.Type.HasDomain)
         {
             PgColumnTypes.Of(cast.Type, cast.Sizes, cast.At);
@@ -166,7 +167,11 @@ internal sealed class TermLowering(PgScope scope)
             : columns is [var only] ? only.Type : throw PgError.Syntax("subquery must return only one column", nested.At);
         var result = new Typed(new SubQuery(query, nested.Kind).Of(nested.At), nested.Kind == SubQueryKind.List ? (type.Element ?? type).Array : type);
         if (nested.Kind == SubQueryKind.List && type.Element is not null)
+        {
+            _statement.Collected?.AddFeature(MatrixFunctions.Feature);
             result = _statement.Map("accumulate", result, result.Type, arrays => MatrixFunctions.Accumulate((object?[])arrays));
+        }
+
         if (nested.Kind != SubQueryKind.Exists) result = result with { Collation = Collation.Implicit(columns[0].Value.Collation?.Name) };
         if (_statement.VolatileCalls > volatileCalls) _statement.VolatileSubqueries[nested] = (scope, result);
         return result;
@@ -222,6 +227,7 @@ internal sealed class TermLowering(PgScope scope)
     private Typed Function(PgTerm.Function call, Typed[] arguments)
     {
         var (at, name) = (call.At, call.Name);
+        if (scope.Clause == RowExpressions.Clause && PgFunction.IsSessionReader(name)) throw RowExpressions.NoSession(name);
         switch (name, arguments)
         {
             case ("coalesce", [_, ..]):
@@ -239,10 +245,12 @@ internal sealed class TermLowering(PgScope scope)
                 var pause = QueryParser.AllOf(at, MadeRows.Delayed(_statement.Convert(seconds, PgType.Float8).Value));
                 return new Typed(new SubQuery(pause, SubQueryKind.Value).Of(at), PgType.Void);
             case var _ when BackendFunctions.Has(name):
+                _statement.Collected?.AddFeature($"the function {name}");
                 return BackendFunctions.Lower(at, name, arguments, _statement);
             case var _ when AdvisoryFunction.Find(name) is { } advisory:
                 return advisory.Lower(at, arguments, _statement);
             case (_, [var value]) when PgType.Find(name) is { Category: not 'X' } type:
+                _statement.Collected?.AddFeature(BaselineCatalog.FeatureOf(type));
                 return _statement.Convert(value, type, CastPlace.Explicit);
             default:
                 var result = _statement.Apply(at, name, arguments);

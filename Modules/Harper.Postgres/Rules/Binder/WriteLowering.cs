@@ -228,7 +228,7 @@ internal sealed class WriteLowering
         return rows;
     }
 
-    private bool NeedsSession(ColumnDeclaration column) => SessionDefaults.FunctionIn(column.Default) is not null || RoutineReferences.IdsIn(column.Default)
+    private bool NeedsSession(ColumnDeclaration column) => column.DefaultNeeds is { Session: true } || RoutineReferences.IdsIn(column.Default)
         .Any(id => RoutineLookup.WithId(_statement.Context.Catalog, id) is { } routine && !_statement.GraphOf(routine).IsSelfContained);
 
     /// <summary>The padding gives the calls of each column their own positions, by which volatile calls are told apart.</summary>

@@ -167,6 +167,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
             ? throw PgError.NotServed("a reference to another database", "write database.table")
         : SchemaOf(path[^2]) is { } schema ? [schema] : [];
 
+    public bool HasSchema(PgName name) => SchemaOf(name) is not null;
+
     public IEnumerable<string> SchemasWithin(string database) =>
         Seen.Where(catalog => catalog.Schema.Database.Within == database).Select(catalog => catalog.Database.Value).Except([database]);
 
@@ -300,7 +302,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private PgType? TypeNamed(string text)
     {
-        var type = PgTypeParser.Type(new PgTokens(text));
+        var tokens = new PgTokens(text);
+        var type = PgTypeParser.Type(tokens);
+        if (tokens.ExtensionSchemas?.TrueForAll(HasSchema) == false) return null;
         if ((type.Element ?? type).Path is not { } path) return type;
         if (RoutineTypes.FindPseudo(type.Name) is { } pseudo) return pseudo;
         return this.FindType(Array.ConvertAll(path, name => new PgName(name))) is var found && type.Element is null ? found : found?.Array;

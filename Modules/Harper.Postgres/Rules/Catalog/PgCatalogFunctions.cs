@@ -14,13 +14,14 @@ internal static class PgCatalogFunctions
     private static IEnumerable<PgFunction> OfSession =>
     [
         Strict("version", "> text", _ => $"PostgreSQL {PgSettings.Version} (Harper for .NET)"),
-        Strict("current_user current_role user", "> name", a => a.Context.Settings.CurrentUser),
-        Strict("session_user", "> name", a => a.Context.Settings.User),
+        Strict("current_user current_role user", "> name", a => a.Context.Settings.CurrentUser) with { ReadsSession = true },
+        Strict("session_user", "> name", a => a.Context.Settings.User) with { ReadsSession = true },
         Strict("current_database current_catalog", "> name", a => a.Context.Settings.Database),
         Strict("current_schema", "> name", a => a.Context.Catalog.NamesOfPath.FirstOrDefault()),
         Strict("current_schemas", "bool > _name", a =>
             a[0] is true ? ImplicitSchemas(a.Context.Catalog).Union(a.Context.Catalog.NamesOfPath) : a.Context.Catalog.NamesOfPath),
-        Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]),
+        Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]) with
+        { ReadsSession = true },
         Lax("set_config", "text text bool > text", a => a.Context.Set!(a.Text(0), a[1] as string, a[2] is true)) with { Volatility = Volatility.Volatile },
         .. NotificationFunctions.All,
         Strict("pg_trigger_depth", "> int4", a => a.Context.Trigger.Depth),

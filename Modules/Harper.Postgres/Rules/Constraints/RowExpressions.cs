@@ -34,6 +34,9 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
 
     public static PgTerm Parse(string expression) => Parsed.GetValue(expression, StoredText.Parse);
 
+    public static OperationError NoSession(string function) => PgError.NotServed(
+        $"computing a default that calls {function} outside INSERT and UPDATE", "it needs a SQL session, so supply the column's value, or use INSERT");
+
     public ReadOnlyMemory<byte> Compute(TableDeclaration table, string expression, ColumnType? type, in EncodedRecord row, Func<string, long>? next = null)
     {
         try
@@ -108,7 +111,6 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
 
     private Compiled Compile(TableDeclaration table, string expression, ColumnType? type, Placeholders? placeholders)
     {
-        if (SessionDefaults.FunctionIn(expression) is { } function) throw SessionDefaults.Unavailable(function);
         var run = new SqlRun(host, new SqlText(""), 0) { IsTyped = true, Session = Context };
         var (lowering, read) = (new PgLowering(Context, run, [], []) { Placeholders = placeholders }, new List<PgColumn>());
         List<ScopeColumn> columns = [.. table.Columns.Select(column => new ScopeColumn(column.Name, at => Use(column, at)))];

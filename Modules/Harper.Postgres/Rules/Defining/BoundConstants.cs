@@ -1,3 +1,4 @@
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
@@ -5,17 +6,32 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>
 /// Collects the constants of a stored expression whose values depend on the session or the clock, and writes them in a form
 /// that means the same everywhere. In Tokyo, <c>'2024-01-01'</c> becomes <c>'2024-01-01 00:00:00+09'</c>.
+/// It also records what the expression needs.
 /// </summary>
 internal sealed class BoundConstants(PgContext context)
 {
     private readonly List<(int At, string Written, string Bound)> _constants = [];
     private readonly List<(int At, string Id)> _routines = [];
 
-    /// <inheritdoc cref="Schema.RoutineReferences"/>
+    public bool IsOfDefault { get; init; }
+
+    public ExpressionNeeds? Needs { get; private set; }
+
+    /// <inheritdoc cref="RoutineReferences"/>
     public void AddRoutine(int at, string id) => _routines.Add((at, id));
+
+    public void AddFeature(string? feature) => Needs ??= feature is null ? null : new(feature);
+
+    public void AddCall(string name, PgChoice overload, Typed[] arguments)
+    {
+        // Release 0.3.0 allows these functions in a view, but cannot compute them for a default.
+        if (IsOfDefault && overload.Function.ReadsSession) Needs = new($"a default that calls {name}", Session: true);
+        else AddFeature(BaselineCatalog.FeatureOf(name, overload, arguments));
+    }
 
     public void Add(int at, string written, object value, PgType type)
     {
+        if (value is PgMatrix) AddFeature(MatrixFunctions.Feature);
         var element = type.Element ?? type;
         if (element == PgType.Timestamptz || element == PgType.TimeTz || element.IsComposite
             || (element.Form == PgForm.Time && !PgTime.IsIso(written)))
@@ -33,7 +49,7 @@ internal sealed class BoundConstants(PgContext context)
         var routines =
             from call in _routines
             let end = text.EndOfPath(call.At - offset)
-            select (call.At - offset, text.Tokens.First(token => token.End == end).At, Schema.RoutineReferences.QualifierOf(call.Id) + ".");
+            select (call.At - offset, text.Tokens.First(token => token.End == end).At, RoutineReferences.QualifierOf(call.Id) + ".");
 
         // A constant such as "date 'today'" has the position of its type.
         return text.Replaced(routines.Concat(

@@ -46,10 +46,6 @@ internal sealed class EnumEdits(SchemaDraft draft)
         if (draft.Schema.Enum(name) is { } changed && changed != type) FollowInViews(type.Name, changed);
     }
 
-    private static IEnumerable<DeclaredExpression> ConditionsOf(TableDeclaration table) => table.Checks.Select(check => check.Condition)
-        .Concat(table.Columns.Select(column => column.Generated).OfType<DeclaredExpression>())
-        .Concat(table.Indexes.SelectMany(index => index.Parts.Select(part => part.Expression).Append(index.Where)).OfType<DeclaredExpression>());
-
     private static string Checked(string label) =>
         Encoding.UTF8.GetByteCount(label) <= MaxLabelBytes ? label : throw PgError.Of("42602", $"invalid enum label \"{SqlText.Short(label)}\"");
 
@@ -73,15 +69,23 @@ internal sealed class EnumEdits(SchemaDraft draft)
             }
         }
 
-        var naming = draft.Schema.Tables.Where(HasLabel)
-            .Concat<Declaration>(draft.Schema.Views.Where(view => Names(view.Query, readsType: users.Count > 0)));
-        if (naming.FirstOrDefault() is { } user) throw InUse(user.Name);
+        if (draft.Schema.Declared.Values.FirstOrDefault(NamesLabel) is { } user) throw InUse(user.Name);
         draft.Schema = draft.Schema.ChangeEnum(type.Name, type with { Labels = labels });
 
         bool IsOfType(ColumnDeclaration column) => column.Type.EnumName == type.Name;
 
-        bool HasLabel(TableDeclaration table) => table.Columns.Any(column => column.Default is { } text && Names(text, readsType: false))
-            || ConditionsOf(table).Any(one => Names(one.Text, one.Columns.Any(column => IsOfType(table.Find(column)!))));
+        bool NamesLabel(Declaration declared) => declared switch
+        {
+            TableDeclaration table => table.StagedAs is null && HasLabel(table),
+            ViewDeclaration view => Names(view.Query, readsType: users.Count > 0),
+            RoutineDeclaration { HasStandardBody: true } routine when Names(routine.Body, readsType: true) => true,
+            _ => UserTypes.TextsOf(declared).Any(text => Names(text, UserTypes.UsedBy(declared).Contains(type.Name))),
+        };
+
+        bool HasLabel(TableDeclaration table) => UserTypes.TextsOf(table).Any(text => Names(text, readsType: false))
+            || table.Expressions.Any(one => Names(one.Text, one.Columns.Any(column => IsOfType(table.Find(column)!))))
+            || table.Columns.Where(IsOfType).SelectMany(column => TriggerEdits.Naming(table, column.Name))
+                .Any(trigger => trigger.Condition is { } text && Names(text, readsType: true));
 
         bool Names(string text, bool readsType) => new StoredText(text) is var stored && stored.HasLiteral(label) && (readsType || stored.CastsTo(type.Name));
 
@@ -107,6 +111,12 @@ internal sealed class EnumEdits(SchemaDraft draft)
                 Default = domain.Default is null ? null : respell(domain.Default),
                 Checks = [.. domain.Checks.Select(check => check with { Condition = Respelled(check.Condition)! })],
             });
+        }
+
+        foreach (var routine in all.OfType<RoutineDeclaration>())
+        {
+            var parameters = routine.Parameters.Select(one => one.Default is { } text ? one with { Default = respell(text) } : one);
+            draft.Put(routine with { Parameters = [.. parameters] });
         }
 
         foreach (var view in all.OfType<ViewDeclaration>()) draft.Put(view with { Query = respell(view.Query) });

@@ -155,6 +155,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
                 IsRequired = source.IsRequired,
                 Collation = source.Collation,
                 Default = copiesDefault ? source.OwnDefault : null,
+                DefaultNeeds = source.DefaultNeeds,
                 Sequence = copiesDefault ? source.Sequence : null,
                 Generated = like.Included.Contains("generated") ? source.Generated : null,
                 Comment = like.Included.Contains("comments") ? source.Comment : null,

@@ -17,8 +17,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     /// <summary>The leader computes stored expressions for every road, and has no session to ask.</summary>
     private static readonly string[] OfSession =
     [
-        "user", "current_user", "session_user", "current_role", "current_setting", "set_config", "current_schema", "pg_backend_pid", "pg_sleep", "nextval",
-        "currval", "lastval", "setval", "txid_current", "pg_notify", "setseed", "pg_snapshot_xmax",
+        "set_config", "current_schema", "pg_backend_pid", "pg_sleep", "nextval", "currval", "lastval", "setval", "pg_notify", "setseed", "pg_snapshot_xmax",
     ];
 
     private readonly PgLowering _lowering = draft.Lowering;
@@ -35,7 +34,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     /// <summary>The column with this default, or with the sequence that it draws from.</summary>
     public ColumnDeclaration WithDefault(ColumnDeclaration column, PgExpression? value)
     {
-        column = column with { Default = null, Sequence = null, InheritsDefault = null };
+        column = column with { Default = null, DefaultNeeds = null, Sequence = null, InheritsDefault = null };
 
         // DEFAULT NULL overrides the default of a domain.
         if (column.Type.Domain is not null && value is not null && Uncast(value.Term) is PgTerm.Constant { Value: null })
@@ -49,7 +48,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         foreach (var token in sequences) draft.Require(PgKind.Sequence, PathOf(token.Value));
         if (PartsOf(value.Term).OfType<PgTerm.Named>().FirstOrDefault() is { } other)
             throw PgError.Of(PgError.NotServedState, "cannot use column reference in DEFAULT expression", other.At);
-        var (constants, type) = (new BoundConstants(_lowering.Context), TypeOf(column));
+        var (constants, type) = (new BoundConstants(_lowering.Context) { IsOfDefault = true }, TypeOf(column));
         var given = _lowering.Collecting(constants, () => Scope([]).In("DEFAULT expressions").Lower(value.Term));
         var converted = _lowering.Collecting(constants, () => _lowering.TryConvert(given, type, CastPlace.Assignment))
             ?? throw PgError.Mismatch($"column \"{column.Name}\" is of type {type} but default expression is of type {given.Type}");
@@ -60,6 +59,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         {
             Default = isSpelledOut && converted.Value is Literal { Value: { } constant }
                 ? StoredText.Literal(PgText.Of(constant, type, _lowering.Context)) : Pinned(constants.WrittenInto(value.Text, value.At)),
+            DefaultNeeds = constants.Needs,
         };
     }
 
@@ -91,20 +91,28 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
                 $"{(isGiven ? "result of USING clause for " : "")}column \"{column.Name}\" cannot be cast automatically to type {column.Type}");
     }
 
-    /// <summary>The expressions must still have a meaning after a column has got another type.</summary>
+    /// <summary>The expressions must still have a meaning after a column has got another type. They may then call other overloads.</summary>
     public void CheckAgain()
     {
-        foreach (var check in table.OwnChecks) Check(Stored(check.Condition.Text));
-        foreach (var index in table.Indexes)
+        var rebound = table with
         {
-            if (index.Where is { } where) Predicate(Stored(where.Text));
-            foreach (var part in index.Parts.Select(part => part.Expression).OfType<DeclaredExpression>()) Indexed(Stored(part.Text));
-        }
+            Checks = [.. table.Checks.Select(check => check.Domain is null ? check with { Condition = Rebound(check.Condition, Check)! } : check)],
+            Indexes = [.. table.Indexes.Select(index => index with
+            {
+                Where = Rebound(index.Where, Predicate),
+                Parts = [.. index.Parts.Select(part => part with { Expression = Rebound(part.Expression, Indexed) })],
+            })],
+        };
+        if (!rebound.Expressions.SequenceEqual(table.Expressions)) draft.Put(rebound);
+
+        static DeclaredExpression? Rebound(DeclaredExpression? expression, Func<PgExpression, DeclaredExpression> bind) =>
+            expression is null ? null : expression with { Needs = bind(Stored(expression.Text)).Needs };
     }
 
     public PgType TypeOf(ColumnDeclaration column) => PgColumnTypes.TypeOf(column.Type, draft.Database);
 
-    public static bool NeedsSession(string function) => OfSession.Contains(function) || function.StartsWith("pg_", StringComparison.Ordinal);
+    public static bool NeedsSession(string function) =>
+        PgFunction.IsSessionReader(function) || OfSession.Contains(function) || function.StartsWith("pg_", StringComparison.Ordinal);
 
     public static bool IsChanging(string function) => Changing.Contains(function);
 
@@ -148,7 +156,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
             if (part is PgTerm.Nested) throw PgError.Of(PgError.NotServedState, $"cannot use subquery in {place}", part.At);
             if (part is PgTerm.Parameter parameter) throw PgError.Of("42P02", $"there is no parameter ${parameter.Number}", part.At);
             if (part is PgTerm.Star) throw PgError.NotServed($"a whole row in a {place}", at: part.At);
-            if (part is PgTerm.Function call && NeedsSession(call.Name) && !(isDefault && SessionDefaults.Allows(call.Name)))
+            if (part is PgTerm.Function call && NeedsSession(call.Name) && !(isDefault && PgFunction.IsSessionReader(call.Name)))
                 throw PgError.NotServed($"{call.Name} within a {place}", at: part.At);
         }
     }
@@ -171,7 +179,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         var bound = Pinned(constants.WrittenInto(expression.Text, expression.At));
         var text = StoredText.WithColumns(bound, name => name.Among(table.Columns, column => column.Name) is [var only] ? only.Name
             : throw PgError.NotServed($"a whole row in a {place}"));
-        return new DeclaredExpression(text, [.. read.Distinct()]);
+        return new DeclaredExpression(text, [.. read.Distinct()]) { Needs = constants.Needs };
     }
 
     public PgScope Scope(List<string> read)

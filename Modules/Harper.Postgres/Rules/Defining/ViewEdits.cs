@@ -53,8 +53,10 @@ internal sealed class ViewEdits(SchemaDraft draft)
         uses.RemoveAll(use => use.Database is PgCatalog.Own or PgCatalog.Standard);
         if (uses.Exists(use => use.Database != draft.Database)) throw SchemaDraft.TwoDatabases();
         if (uses.Find(use => MaterializedViews.OwnerOf(use.Name) is not null) is { } hidden) throw SchemaDraft.Missing(hidden.Written.Path);
-        return new ViewDeclaration(name, Pinned(WithBoundConstants(written.QueryText)))
+        var constants = ConstantsOf(written.QueryText);
+        return new ViewDeclaration(name, Pinned(constants.WrittenInto(written.QueryText)))
         {
+            Needs = constants.Needs,
             Columns = ColumnsOf(draft, written.Query, rows, written.Columns),
             Reads = [.. uses.GroupBy(use => use.Name, (source, all) => new ViewDeclaration.Source(source, [.. all.SelectMany(use => use.Read).Distinct()]))],
         };
@@ -147,11 +149,11 @@ internal sealed class ViewEdits(SchemaDraft draft)
         return uses.FindAll(use => use.Name == relation && use.Database == draft.Database);
     }
 
-    private string WithBoundConstants(string query)
+    private BoundConstants ConstantsOf(string query)
     {
         var constants = new BoundConstants(draft.Lowering.Context);
         draft.Lowering.Collecting(constants, () => draft.Lowering.Query(((PgStatement.Read)PgParser.Parse(query)[0]).Query));
-        return constants.WrittenInto(query);
+        return constants;
     }
 
     /// <summary>Writes the relations of inner schemas by their stored names: <c>FROM shop.orders</c> becomes <c>FROM "shop.orders" AS orders</c>.</summary>

@@ -5,6 +5,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Builds, subscripts and concatenates arrays of several dimensions.</summary>
 internal static class MatrixFunctions
 {
+    public const string Feature = "a multidimensional array";
+
     /// <summary>The binder inserts these. A slice takes a lower and an upper bound for each dimension.</summary>
     public const string ElementName = "[][]", SliceName = "[:][:]";
 
@@ -16,7 +18,11 @@ internal static class MatrixFunctions
     ];
 
     /// <summary>Binds <c>ARRAY[a, b]</c>, whose items are arrays of the given type.</summary>
-    public static Typed Stack(PgLowering statement, int at, PgType type, Typed[] arrays) => statement.Compute(at, "stack", type, Stack, arrays);
+    public static Typed Stack(PgLowering statement, int at, PgType type, Typed[] arrays)
+    {
+        statement.Collected?.AddFeature(Feature);
+        return statement.Compute(at, "stack", type, Stack, arrays);
+    }
 
     /// <summary>The result of array_agg over arrays.</summary>
     public static object Accumulate(object?[] arrays)

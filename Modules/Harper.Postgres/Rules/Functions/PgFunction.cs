@@ -32,6 +32,9 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
     /// <inheritdoc cref="SqlFunction.IsLocal"/>
     public bool IsLocal { get; init; }
 
+    /// <summary>It reads the session. A default may call it, but then only INSERT and UPDATE can compute that default.</summary>
+    public bool ReadsSession { get; init; }
+
     public Intrinsic Intrinsic { get; init; }
 
     /// <summary>It gives a list, each item of which is a row.</summary>
@@ -63,6 +66,9 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
         Strict(names, signature, apply) with { GivesRows = true };
 
     public static IEnumerable<PgFunction> Named(string name) => ByName[name];
+
+    /// <inheritdoc cref="ReadsSession"/>
+    public static bool IsSessionReader(string name) => ByName[name].Any(function => function.ReadsSession);
 
     /// <summary>Chooses the form that needs the fewest conversions, and then the one that leads to preferred types; null: none fits.</summary>
     public static PgChoice? Choose(string name, PgType[] given)

@@ -45,7 +45,8 @@ internal static class PgTimeFunctions
         {
             Volatility = Volatility.Volatile,
         },
-        Strict("txid_current", "> int8", a => a.Context.Settings.TransactionId(a.Context.Began)) with { Volatility = Volatility.Stable, IsLocal = true },
+        Strict("txid_current", "> int8", a => a.Context.Settings.TransactionId(a.Context.Began)) with
+        { Volatility = Volatility.Stable, IsLocal = true, ReadsSession = true },
         Strict("make_timestamptz", "int4 int4 int4 int4 int4 float8 text? > timestamptz", a => MomentOf(a)),
         Strict("make_date", "int4 int4 int4 > date", a => DayOf(a.Whole(0), a.Whole(1), a.Whole(2))),
         Strict("make_time", "int4 int4 float8 > time", a => ClockOf(a.Whole(0), a.Whole(1), a.Float(2))),

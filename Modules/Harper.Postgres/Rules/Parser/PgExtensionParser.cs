@@ -11,6 +11,13 @@ internal static class PgExtensionParser
     public static bool HasFunction(string name) =>
         name is "digest" or "hmac" or "gen_random_bytes" or "gen_random_uuid" || name.StartsWith("uuid_", StringComparison.Ordinal);
 
+    /// <summary>The schema of an extension is not recorded, so any existing one is accepted.</summary>
+    public static void RequireSchemas(List<PgName> schemas, PgCatalog catalog)
+    {
+        foreach (var schema in schemas)
+            if (!catalog.HasSchema(schema)) throw PgError.Of("3F000", $"schema \"{schema}\" does not exist");
+    }
+
     /// <summary>Returns null for any other statement.</summary>
     public static PgDefinition? Parse(PgTokens tokens)
     {

@@ -31,7 +31,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
     public PgStatement Next()
     {
         (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
-        tokens.Calls = [];
+        (tokens.Calls, tokens.ExtensionSchemas) = ([], null);
         return Statement();
     }
 
@@ -39,7 +39,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
     public PgStatement Query(Func<PgQueryParser, PgQuery> parse)
     {
         (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
-        tokens.Calls = [];
+        (tokens.Calls, tokens.ExtensionSchemas) = ([], null);
         return Whole(() => new Read(parse(_queries)));
     }
 
@@ -73,6 +73,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
             LocksRows = tokens.LocksRows,
             UsesSequences = tokens.UsesSequences,
             Calls = tokens.Calls,
+            ExtensionSchemas = tokens.ExtensionSchemas,
             CallsRoutines = !tokens.Calls.TrueForAll(call => RoutineLookup.IsBuiltIn(call.Name)),
         };
     }

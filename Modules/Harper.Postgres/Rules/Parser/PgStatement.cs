@@ -28,6 +28,9 @@ internal abstract record PgStatement
     /// <inheritdoc cref="PgTokens.UsesSequences"/>
     public bool UsesSequences { get; init; }
 
+    /// <inheritdoc cref="PgTokens.ExtensionSchemas"/>
+    public List<PgName>? ExtensionSchemas { get; init; }
+
     /// <inheritdoc cref="PgTokens.Calls"/>
     public List<PgTerm.Function> Calls { get; init; } = [];
 

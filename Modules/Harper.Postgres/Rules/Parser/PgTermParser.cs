@@ -97,7 +97,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
                 var isWrapped = tokens.Take("operator", "(");
 
                 // A dump qualifies the operators of an extension with its schema.
-                if (isWrapped && tokens.IsAtName) tokens.Before(".", tokens.Name());
+                if (isWrapped && tokens.IsAtName) (tokens.ExtensionSchemas ??= []).Add(tokens.Before(".", tokens.Name()));
                 var sign = tokens.Current.Kind == TokenKind.Symbol && PgLexer.IsSign(tokens.Current.Value[0]) ? tokens.Take().Value : throw tokens.Unexpected();
                 var applied = Applied(left, isWrapped ? tokens.Before(")", sign) : sign, level, at);
                 return level == Level.Comparison && Next() == level && applied is Operator ? throw tokens.Unexpected() : applied;

@@ -47,6 +47,9 @@ internal sealed class PgTokens
     /// <summary>The statement calls <c>nextval</c> or another function of sequences.</summary>
     public bool UsesSequences { get; set; }
 
+    /// <summary>The schemas by which the current statement qualifies operators or the type citext. Null if there are none.</summary>
+    public List<PgName>? ExtensionSchemas { get; set; }
+
     /// <summary>The function calls of the current statement.</summary>
     public List<PgTerm.Function> Calls { get; set; } = [];
 

@@ -10,6 +10,7 @@ internal static class PgTypeParser
         var path = tokens.Path();
         var (name, sizes) = Name(path[^1], tokens);
         var own = path is [_] or [{ Value: PgCatalog.Own }, _] or [_, { Value: "citext" }] ? PgType.Find(name) : null;
+        if (path is [var schema, { Value: "citext" }]) (tokens.ExtensionSchemas ??= []).Add(schema);
         var type = own ?? PgType.Named([.. path[..^1].Select(part => part.Value), name]);
         if (type == PgType.Interval && tokens.IsAny("year", "month", "day", "hour", "minute", "second"))
             throw PgError.NotServed("the type interval with fields", "leave them out", tokens.At);

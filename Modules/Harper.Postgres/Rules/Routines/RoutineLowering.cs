@@ -122,7 +122,7 @@ internal sealed class RoutineLowering(PgTerm.Function call, PgScope scope, Overl
     {
         if (NeedsImmutable() && _declared.Volatility != RoutineVolatility.Immutable)
             throw PgError.Of("42P17", $"functions in {scope.Clause![..^1]} must be marked IMMUTABLE");
-        if (!graph.IsSelfContained && scope.Clause == RowExpressions.Clause) throw SessionDefaults.Unavailable(_routine.Name);
+        if (!graph.IsSelfContained && scope.Clause == RowExpressions.Clause) throw RowExpressions.NoSession(_routine.Name);
         if (!graph.IsSelfContained)
             throw PgError.NotServed($"calling {_routine.Name} in {scope.Clause ?? "this place"}", "it uses tables, sequences or the session", call.At);
         if (NeedsImmutable() && graph.IsChanging)

@@ -40,7 +40,7 @@ internal static class RoutineTypes
         if (written.Type?.Path is ([_] or [PgCatalog.Own, _]) and [.., var name])
         {
             if (FindPseudo(name) is not null) return new(name);
-            if (name is "event_trigger" or "internal" or "cstring" or "anyrange" or "any") throw PgError.NotServed($"the type {name}");
+            if (name is "event_trigger" or "internal" or "cstring" or "anyrange" or "anycompatiblerange" or "any") throw PgError.NotServed($"the type {name}");
         }
 
         var type = written.Type is null ? TypeOfColumn(written.Column!, catalog) : PgColumnTypes.Resolved(written.Type, catalog);

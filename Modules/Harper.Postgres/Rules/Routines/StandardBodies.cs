@@ -28,7 +28,12 @@ internal static class StandardBodies
             let type = cast.Path.Length == 1 && PgType.Find(cast.Last.Value) is null ? catalog.FindType(cast.Path) : null
             where type is not null
             select (cast.At, cast.At, Qualifier(catalog.HomeOf(type.Database!, type.Name)));
-        return routine with { Body = text.Replaced(tables.Concat(types)), Relations = [.. relations.Select(one => one.StoredName).Distinct()] };
+        var castTargets = text.Casts.Select(cast => catalog.FindType(cast.Path)).Where(type => type?.Database == draft.Database);
+        return routine with
+        {
+            Body = text.Replaced(tables.Concat(types)),
+            Relations = [.. relations.Select(one => one.StoredName).Union(castTargets.Select(type => type!.Name))],
+        };
 
         string Qualifier(PgHome home) => PgNames.Quoted(home.Schema == catalog.Public ? PgCatalog.PublicName : home.Schema) + ".";
 

@@ -28,8 +28,8 @@ internal static class DomainConstraints
     public static ColumnDeclaration WithDefault(ColumnDeclaration column, DatabaseSchema schema)
     {
         if (column is not { OwnDefault: null, Sequence: null, Generated: null }) return column;
-        var inherited = column.Type.Domain is { } name ? schema.Domain(name)?.Default : null;
-        return column with { Default = inherited, InheritsDefault = inherited is null ? null : true };
+        var domain = column.Type.Domain is { } name ? schema.Domain(name) : null;
+        return column with { Default = domain?.Default, DefaultNeeds = domain?.DefaultNeeds, InheritsDefault = domain?.Default is null ? null : true };
     }
 
     public static Typed Lower(PgTerm.Function call, PgScope scope)

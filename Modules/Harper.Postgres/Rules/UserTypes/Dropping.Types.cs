@@ -24,6 +24,7 @@ internal sealed partial class Dropping
     {
         if (Schema.FindType(name) is not { } type) return;
         draft.Schema = Schema.Without(type);
+        BodiesUsing($"type {name}", name);
 
         // The index of the schema does not know literals such as "mood 'sad'".
         UsersOfType($"type {name}", name, Schema.Declared.Values, along);

@@ -88,11 +88,20 @@ internal sealed class TypePropagation(SchemaDraft draft)
         if (after is EnumDeclaration or DomainDeclaration || !after.DefinesType() || !schema.MentioningType(after.Name).Any()) return;
         var (old, now) = (before.AsType(), after.AsType());
         if (HasSameLayout(old, now) && KeepsFieldTypes(old, now)) return;
+        var fillsRows = before is TableDeclaration previous && UserTypes.ColumnsOf(after).Any(column =>
+            column.Number > previous.LastColumn && (column.HasDefault || column.Generated is not null));
         foreach (var type in WithUsers(schema, [after]).Where(UserTypes.DefinesType))
         {
             foreach (var user in schema.MentioningType(type.Name))
             {
                 var columns = UserTypes.ColumnsOf(user).Where(column => column.Type.UserTypeName == type.Name).ToList();
+                if (fillsRows && user is TableDeclaration && columns is [var stored, ..])
+                {
+                    throw PgError.NotServed(
+                        $"adding a column with a default to \"{after.Name}\" while column \"{user.Name}.{stored.Name}\" uses its row type",
+                        "add the column first, and then set its default");
+                }
+
                 var reader = CastsTo(user, type.Name) || columns.Exists(column => HasExpressions(user, column)) ? user
                     : columns.SelectMany(column => ViewEdits.Readers(schema, user.Name, column.Name)).FirstOrDefault();
                 if (reader is null) continue;
@@ -117,6 +126,7 @@ internal sealed class TypePropagation(SchemaDraft draft)
 
     private void RenameInCasts(string old, string name)
     {
+        StandardBodies.RefuseRename(draft.Schema, old);
         var isRelation = draft.Schema.FindType(name) is TableDeclaration or ViewDeclaration;
         var candidates = isRelation ? draft.Schema.MentioningType(old) : draft.Schema.Declared.Values;
         new EnumEdits(draft).Respell([.. candidates.Where(user => CastsTo(user, old))], text => new StoredText(text).WithType(old, name));

@@ -18,8 +18,9 @@ internal sealed class UserTypeEdits(SchemaDraft draft)
     public void Create(string name, AddColumn written)
     {
         var domain = new DomainDeclaration(Free(name), TableTerms.TypeOf(draft, written.Type)) { IsRequired = written.IsRequired == true };
-        var inherited = domain.BaseType.Domain is { } parent ? draft.Schema.Domain(parent)!.Default : null;
-        domain = domain with { Default = written.Default is null ? inherited : DefaultOf(domain, written.Default) };
+        var inherited = domain.BaseType.Domain is { } parent ? draft.Schema.Domain(parent) : null;
+        domain = written.Default is not null ? WithDefault(domain, written.Default)
+            : domain with { Default = inherited?.Default, DefaultNeeds = inherited?.DefaultNeeds };
         draft.Put(written.Constraints.Aggregate(domain, Altered));
     }
 
@@ -115,7 +116,7 @@ internal sealed class UserTypeEdits(SchemaDraft draft)
         switch (step)
         {
             case SetDefault set:
-                return domain with { Default = DefaultOf(domain, set.Value) };
+                return WithDefault(domain, set.Value);
             case SetRequired set:
                 return domain with { IsRequired = set.IsRequired };
             case AddCheck added:
@@ -134,10 +135,11 @@ internal sealed class UserTypeEdits(SchemaDraft draft)
         }
     }
 
-    private string? DefaultOf(DomainDeclaration domain, PgExpression? value)
+    private DomainDeclaration WithDefault(DomainDeclaration domain, PgExpression? value)
     {
         var table = TableOf(domain);
         var column = new TableTerms(draft, table).WithDefault(table.Columns[0], value);
-        return column.MayDraw ? throw PgError.NotServed("nextval in the default of a domain", "give the column that default") : column.Default;
+        return column.MayDraw ? throw PgError.NotServed("nextval in the default of a domain", "give the column that default")
+            : domain with { Default = column.Default, DefaultNeeds = column.DefaultNeeds };
     }
 }

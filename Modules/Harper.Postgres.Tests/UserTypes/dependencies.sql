@@ -1,0 +1,43 @@
+-- Stored expressions depend on the types that they name. A line with ! must fail with 0A000.
+CREATE TYPE mood AS ENUM ('sad', 'ok', 'glad'); CREATE TABLE diary (s text, m mood)
+CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'
+CREATE TRIGGER by_label BEFORE INSERT ON diary FOR EACH ROW WHEN (NEW.m = 'glad') EXECUTE FUNCTION skip()
+!ALTER TYPE mood RENAME VALUE 'glad' TO 'happy'
+DROP TRIGGER by_label ON diary; ALTER TABLE diary DROP m
+CREATE TRIGGER by_cast BEFORE INSERT ON diary FOR EACH ROW WHEN (NEW.s::mood = 'sad') EXECUTE FUNCTION skip()
+DROP TYPE mood
+!ALTER TYPE mood RENAME VALUE 'sad' TO 'low'
+!CREATE POLICY p ON diary USING (s = 'ok'::mood::text)
+CREATE FUNCTION echo(s text DEFAULT 'ok'::mood::text) RETURNS text LANGUAGE sql AS 'SELECT s'
+!ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'
+ALTER TYPE mood RENAME TO feeling
+INSERT INTO diary VALUES ('sad'), (echo()) RETURNING s
+DROP TRIGGER by_cast ON diary
+DROP TYPE feeling
+DROP TYPE feeling CASCADE
+SELECT echo('gone')
+CREATE SCHEMA app; CREATE DOMAIN app.small AS int; CREATE FUNCTION one() RETURNS int RETURN 1::app.small + 0
+!ALTER DOMAIN app.small RENAME TO tiny
+DROP DOMAIN app.small
+DROP DOMAIN app.small CASCADE
+SELECT one()
+-- A qualified operator or type needs its schema.
+SELECT 1 OPERATOR(nosuch.=) 1
+SELECT 1 OPERATOR(nosuch.=) ANY (ARRAY[1])
+SELECT 1 OPERATOR(pg_catalog.=) 1
+SELECT 'a'::nosuch.citext
+SELECT to_regtype('nosuch.citext')
+CREATE TABLE wrong (c nosuch.citext[])
+CREATE TABLE wrong (n int CHECK (n OPERATOR(nosuch.>) 0))
+CREATE FUNCTION wrong(nosuch.citext) RETURNS int RETURN 1
+BEGIN; CREATE EXTENSION citext SCHEMA app; SELECT 'a'::app.citext OPERATOR(app.=) 'A'; ROLLBACK
+-- A stored row type.
+CREATE TABLE pair (a int); CREATE TABLE pairs (p pair); INSERT INTO pairs VALUES (ROW(1))
+!INSERT INTO pairs (p.a) VALUES (1)
+ALTER TABLE pair ADD b int DEFAULT 2
+ALTER TABLE pair ADD b int DEFAULT NULL
+TABLE pairs
+-- A column definition list applies its type modifiers.
+CREATE FUNCTION items() RETURNS SETOF record LANGUAGE sql AS $$ SELECT 1, 'one'::text $$
+SELECT * FROM items() AS t (n numeric(4, 2), s text)
+SELECT * FROM items() AS t (n int, s varchar(2))
