@@ -83,6 +83,8 @@ install() {
   [ -n "${HARPER_LONG:-}" ] && needs 'Downloads\.' && ! PATH=$PATH:/usr/sbin hash bwrap fakeroot ip jq mmdebstrap pgrep umoci unzip xz zip 2>/dev/null \
     && missing+=(bubblewrap fakeroot iproute2 jq mmdebstrap procps umoci unzip xz-utils zip)
   [ -n "${HARPER_LONG:-}" ] && needs PlatformProgram && ! hash qemu-aarch64 wine wineserver 2>/dev/null && missing+=(qemu-user wine wine64)
+  [ -n "${HARPER_LONG:-}" ] && needs GuestSpecs && ! PATH=$PATH:/usr/sbin hash debugfs python3 qemu-img qemu-system-x86_64 2>/dev/null \
+    && missing+=(e2fsprogs python3 qemu-system-x86 qemu-utils)
   needs openpyxl && ! /usr/bin/python3 -c 'import openpyxl' 2>/dev/null && missing+=(python3-openpyxl)
   needs PostgresServer && ! compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null && missing+=(postgresql)
   if [ ${#missing[@]} -gt 0 ]; then
