@@ -125,6 +125,15 @@ internal abstract partial class RowSpace
         scan.IsComplete = true;
     }
 
+    /// <summary>How the entries of a value begin in the index of an attribute.</summary>
+    protected static byte[] PrefixOf(TableDefinition table, AttributeDefinition attribute, ReadOnlyMemory<byte> value)
+    {
+        var prefix = new ByteBuilder(64);
+        StoreKeys.IndexStart(prefix, table.Id, attribute.Id);
+        IndexKeys.Escape(prefix, IndexKeys.Cut(value.Span));
+        return prefix.UInt16(0).Written.ToArray();
+    }
+
     protected static IEnumerable<RecordKey> KeysBehind(byte[] prefix, Func<IStoreCursor> open)
     {
         using var cursor = open();

@@ -43,6 +43,9 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     /// <summary>Throws if the statement can run again with write intents. It is called at most once.</summary>
     public Action? OnBufferExceeded { get; set; }
 
+    /// <summary>Set for a pass over many rows, in which cursors replace the lookups by key.</summary>
+    public Func<TableDefinition, NearbyRecords>? ReaderOf { get; set; }
+
     public override DatabaseName Database => database;
 
     public override DatabaseSchema Schema => View.Catalog.Schema;
@@ -80,7 +83,7 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         var own = Pending.Of(database, table.Name);
         if (own.Unseen.TryGetValue(key, out var unseen)) return unseen;
         if (!own.Rows.IsEmpty && own.Rows.TryGetValue(SqlKeyOf(table, key), out var written)) return written;
-        if (!View.TryRead(table, key, out var stored)) return null;
+        if (ReadStored(table, key) is not { } stored) return null;
         _hasMetExpiry |= stored.ExpiresAt is not null;
         return stored.Record;
     }
@@ -158,14 +161,26 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     protected override IEnumerable<RecordKey> Indexed(TableDefinition table, AttributeDefinition attribute, ReadOnlyMemory<byte> value)
     {
-        using var cursor = View.ScanIndex(table, attribute, new IndexRange(value, To: value));
-        while (cursor.MoveNext()) yield return cursor.Current.Key;
+        // An index scan looks up each row, which a pass reads more cheaply itself.
+        return (ReaderOf is null ? null : Entries(table, PrefixOf(table, attribute, value))) ?? Scan();
+
+        IEnumerable<RecordKey> Scan()
+        {
+            using var cursor = View.ScanIndex(table, attribute, new IndexRange(value, To: value));
+            while (cursor.MoveNext()) yield return cursor.Current.Key;
+        }
     }
 
     protected override IEnumerable<RecordKey>? Entries(TableDefinition table, byte[] prefix) =>
         View.StoreOf(table) is { } store ? KeysBehind(prefix, () => store.Snapshot.Cursor(Family.Index)) : null;
 
     private static object SqlKeyOf(TableDefinition table, RecordKey key) => SqlCodec.Decode(ValueOf(table, key))!;
+
+    private VisibleRecord? ReadStored(TableDefinition table, RecordKey key)
+    {
+        if (ReaderOf is not null && table is { IsAgreed: true, Declaration.Intents: null }) return ReaderOf(table).Read(key);
+        return View.TryRead(table, key, out var stored) ? stored : null;
+    }
 
     /// <summary>Waiting for other intents would not change a transaction's snapshot, so there the check at the commit has to find them.</summary>
     private (IntentTable[] Intents, TableDefinition Stored) SourcesOf(TableDefinition table)

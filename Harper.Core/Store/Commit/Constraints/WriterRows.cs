@@ -135,13 +135,8 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
         }
     }
 
-    protected override IEnumerable<RecordKey> Indexed(TableDefinition table, AttributeDefinition attribute, ReadOnlyMemory<byte> value)
-    {
-        var prefix = new ByteBuilder(64);
-        StoreKeys.IndexStart(prefix, table.Id, attribute.Id);
-        IndexKeys.Escape(prefix, IndexKeys.Cut(value.Span));
-        return Entries(table, prefix.UInt16(0).Written.ToArray());
-    }
+    protected override IEnumerable<RecordKey> Indexed(TableDefinition table, AttributeDefinition attribute, ReadOnlyMemory<byte> value) =>
+        Entries(table, PrefixOf(table, attribute, value));
 
     protected override IEnumerable<RecordKey> Entries(TableDefinition table, byte[] prefix) => KeysBehind(prefix, () => group.State.Store.Cursor(Family.Index));
 

@@ -21,6 +21,7 @@ internal sealed record LargeScope(
     public Task<T> ReadAsync<T>(Func<LatestRows, Task<T>> pass) => RetryAsync(async () =>
     {
         using var latest = new LatestRows(this, Transaction.Pending);
+        latest.BeginPass();
         return await pass(latest).ConfigureAwait(false);
     });
 

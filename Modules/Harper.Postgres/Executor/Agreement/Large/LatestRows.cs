@@ -3,7 +3,6 @@ using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
-using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Transactions;
@@ -17,12 +16,7 @@ internal sealed class LatestRows : IDisposable
     private readonly LargeScope _scope;
     private readonly OwnIntents? _own;
     private readonly IReadView _view;
-
-    /// <summary>The intent tables of the table that was read last, the latest first, and then that table.</summary>
-    private NearbyRows[] _sources = [];
-
-    private TableName? _read;
-    private VisibleRecords? _visible;
+    private readonly Dictionary<TableName, NearbyRecords> _readers = [];
 
     /// <param name="pending">Its buffered rows count for constraints, but not for <see cref="Read"/>.</param>
     public LatestRows(LargeScope scope, PendingRows pending, SequenceCalls? sequences = null)
@@ -65,13 +59,13 @@ internal sealed class LatestRows : IDisposable
     /// <summary>Finds the rows that a policy hides from the caller too.</summary>
     public VisibleRecord? Read(TableDefinition table, RecordKey key)
     {
-        if (table.Name != _read) OpenSources(table);
-        Row? row = null;
-        for (var source = 0; row is null && source < _sources.Length; source++) row = _sources[source].Read(key);
-        if (row is null || WriteIntents.IsDeletion(row.Value) || !_visible!.TrySee(table, key, row, out var record)) return null;
-        if (record.ExpiresAt is { } time) Expiries[key] = time;
-        return record with { Record = record.Record with { Values = record.Record.Values.ToArray() } };
+        var record = ReaderOf(table).Read(key);
+        if (record?.ExpiresAt is { } time) Expiries[key] = time;
+        return record;
     }
+
+    /// <summary>Lets constraints read with cursors too. A pass over many rows mostly visits them in key order.</summary>
+    public void BeginPass() => Constraints.Rows.ReaderOf = ReaderOf;
 
     /// <summary>An intent is a complete row, and cannot refer to a text that is stored beside the old one.</summary>
     public EncodedRecord WithTexts(EncodedRecord row) => _view.HasBlobs ? BlobValue.WithTexts(row, _view.ReadContent) : row;
@@ -137,16 +131,15 @@ internal sealed class LatestRows : IDisposable
 
     public void Dispose()
     {
-        foreach (var source in _sources) source.Dispose();
+        foreach (var reader in _readers.Values) reader.Dispose();
         Host.Dispose();
     }
 
-    private void OpenSources(TableDefinition table)
+    private NearbyRecords ReaderOf(TableDefinition table)
     {
-        foreach (var source in _sources) source.Dispose();
+        if (_readers.TryGetValue(table.Name, out var reader)) return reader;
         var intents = CommittedIntents(table.Name).Concat(_own?.On(table.Name) ?? []);
-        _sources = [.. intents.Reverse().Append(table).Select(source => new NearbyRows(_view, source))];
-        (_read, _visible) = (table.Name, new VisibleRecords(_view.Now));
+        return _readers[table.Name] = new NearbyRecords(_view, table, intents);
     }
 
     private IEnumerable<TableDefinition> CommittedIntents(TableName table) =>
