@@ -45,13 +45,13 @@ internal sealed class HarperTarget : IScaleTarget
         if (!response.IsSuccessStatusCode) throw new BenchFailure($"an upload was answered with {response.StatusCode}");
     }
 
-    public void Maintain()
+    public void Maintain(bool freesSpace = true)
     {
         long before;
         do
         {
             before = ProcessTree.WrittenBytes(ProcessId);
-            Thread.Sleep(IdleTime);
+            Thread.Sleep(freesSpace ? IdleTime : TimeSpan.FromSeconds(1));
         }
         while (ProcessTree.WrittenBytes(ProcessId) - before > IdleBytes);
     }

@@ -15,5 +15,6 @@ internal interface IScaleTarget : IDisposable
     void Upload(int id, byte[] content);
 
     /// <summary>Runs or awaits the maintenance that the server does by itself after many writes.</summary>
-    void Maintain();
+    /// <param name="freesSpace">False skips the wait for the periodic removal of deleted data.</param>
+    void Maintain(bool freesSpace = true);
 }

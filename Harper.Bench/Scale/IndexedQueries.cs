@@ -3,7 +3,7 @@ namespace Harper.Bench.Scale;
 /// <summary>Queries that need a partial, an expression, a mixed-direction or a GIN index.</summary>
 internal sealed class IndexedQueries : IScaleScenario
 {
-    private const int MaxRuns = 2000;
+    private const int MaxRuns = 1000;
 
     private static readonly string[] Indexes =
     [
@@ -24,7 +24,7 @@ internal sealed class IndexedQueries : IScaleScenario
             id == half ? "enterprise" : "free", id % 10, id, id >= half) + '\n'));
         meter.Measure($"build an expression, partial or GIN index, {size:n0} rows", Indexes.Length, () =>
             Array.ForEach(Indexes, index => sql.Execute($"CREATE INDEX CONCURRENTLY ON person {index}")));
-        meter.Target.Maintain();
+        meter.Target.Maintain(freesSpace: false);
         sql.Execute("ANALYZE person");
 
         Find("lower(email) =", id => $"lower(email) = 'p{id}@example.com'");

@@ -3,14 +3,14 @@ namespace Harper.Bench.Scale;
 /// <summary>Reads and updates random rows by their primary key.</summary>
 internal sealed class KeyAccess : IScaleScenario
 {
-    private const int MaxRuns = 10_000;
+    private const int MaxRuns = 2000;
 
     public string Name => "keys";
 
     public void Run(ScaleMeter meter, ScaleConnection sql, long size)
     {
         sql.CreateOrders(size);
-        meter.Target.Maintain();
+        meter.Target.Maintain(freesSpace: false);
         var random = new Random(1);
         var runs = (int)Math.Min(size, MaxRuns);
         meter.Repeat($"read by key, {size:n0} rows", runs, _ =>

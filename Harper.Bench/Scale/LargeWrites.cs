@@ -3,20 +3,21 @@ namespace Harper.Bench.Scale;
 /// <summary>Loads, updates and deletes the rows of a table, each in one statement.</summary>
 internal sealed class LargeWrites : IScaleScenario
 {
-    private const int AddedRows = 80_000;
+    private const int MaxAddedRows = 80_000;
 
     public string Name => "large";
 
     public void Run(ScaleMeter meter, ScaleConnection sql, long size)
     {
         sql.CreateOrders(0);
-        var all = size + AddedRows;
+        var added = Math.Min(size, MaxAddedRows);
+        var all = size + added;
         meter.Measure($"COPY of {size:n0} rows", 1, () => Copy(0, size));
-        meter.Measure($"COPY of {AddedRows:n0} rows into {size:n0}", 1, () => Copy(size, all));
+        meter.Measure($"COPY of {added:n0} rows into {size:n0}", 1, () => Copy(size, all));
         meter.Measure($"UPDATE of {all:n0} rows", 1, () => sql.Execute("UPDATE orders SET cents = cents + 1"));
         sql.Expect(all, "SELECT count(*) FROM orders WHERE cents = id % 9973 + 1");
         meter.Measure($"DELETE of {size:n0} rows", 1, () => sql.Execute($"DELETE FROM orders WHERE id < {size}"));
-        sql.Expect(AddedRows, "SELECT count(*) FROM orders");
+        sql.Expect(added, "SELECT count(*) FROM orders");
 
         sql.Execute("CREATE TABLE item (id bigint PRIMARY KEY, parent bigint REFERENCES orders ON DELETE CASCADE)");
         meter.Measure($"INSERT SELECT of {size:n0} rows with a foreign key", 1, () =>

@@ -30,7 +30,7 @@ internal sealed class PostgresTarget : IScaleTarget
         command.ExecuteNonQuery();
     }
 
-    public void Maintain()
+    public void Maintain(bool freesSpace = true)
     {
         _server.Rows("VACUUM ANALYZE");
         _server.Rows("CHECKPOINT");

@@ -3,7 +3,7 @@ namespace Harper.Bench.Scale;
 /// <summary>Finds the oldest of a hundred jobs after many others were deleted.</summary>
 internal sealed class QueueHead : IScaleScenario
 {
-    private const int Waiting = 100, BatchJobs = 2000, MaxRuns = 10_000;
+    private const int Waiting = 100, BatchJobs = 2000, MaxRuns = 4000;
 
     public string Name => "queue";
 

@@ -15,7 +15,7 @@ internal sealed class SpaceAfterDeletes : IScaleScenario
         var random = new Random(1);
         sql.Execute("CREATE TABLE document (id bigint PRIMARY KEY, body text)");
         sql.Insert("document", 0, rows, _ => $"'{random.GetHexString(RowBytes)}'");
-        meter.Target.Maintain();
+        meter.Target.Maintain(freesSpace: false);
         var before = FolderSize.Megabytes(meter.Target.DataFolder);
         meter.Measure($"delete, {rows:n0} rows of 1 kB", rows, DeleteAll,
             () => $"{before:n0} MiB, then {FolderSize.Megabytes(meter.Target.DataFolder):n0} MiB");

@@ -3,7 +3,7 @@ namespace Harper.Bench.Scale;
 /// <summary>Full scans that compute with numerics, 64-bit integers and jsonb.</summary>
 internal sealed class TypedScans : IScaleScenario
 {
-    private const int Runs = 5;
+    private const int Runs = 3;
     private const long FirstReference = 1_500_000_000_000_000_000;
 
     public string Name => "typed-scans";
@@ -11,10 +11,10 @@ internal sealed class TypedScans : IScaleScenario
     public void Run(ScaleMeter meter, ScaleConnection sql, long size)
     {
         sql.Execute("CREATE TABLE sale (id bigint PRIMARY KEY, at timestamptz, price numeric(10,2), qty int, reference bigint, meta jsonb)");
-        sql.Insert("sale", 0, size, id => $$"""
-            '{{DateTime.UnixEpoch.AddMinutes(id):O}}', {{id}}.25, 4, {{FirstReference + id}}, '{"tag": "t{{id % 4}}", "n": {{id}}, "sizes": [1, 2]}'
-            """);
-        meter.Target.Maintain();
+        sql.Copy("sale", Enumerable.Sequence(0, size - 1, 1L).Select(id => string.Join(
+            '\t', id, $"{DateTime.UnixEpoch.AddMinutes(id):O}", $"{id}.25", 4, FirstReference + id,
+            $$"""{"tag": "t{{id % 4}}", "n": {{id}}, "sizes": [1, 2]}""") + '\n'));
+        meter.Target.Maintain(freesSpace: false);
 
         var revenue = (2 * size * (size - 1)) + size;
         Scan("sum of numeric products", revenue, "SELECT sum(price * qty)::bigint FROM sale");
