@@ -26,6 +26,8 @@ internal sealed class TableStage
     private readonly Func<WriteList, Task> _commit;
     private readonly TableDeclaration _table;
     private readonly TableName _name;
+    private readonly string _key;
+    private readonly string? _keyType;
     private readonly ShapeCache _shapes = new();
     private readonly List<LocalWrite> _batch = [];
     private long _bytes;
@@ -39,6 +41,7 @@ internal sealed class TableStage
         if (!table.Placement.IsByCluster) throw OperationError.Bad(Exclusions.WordsOf(TableFeature.Rewriting, table.Name));
         (_writes, _database, _commit) = (data.Writes, data.Databases.Require(database, 404), commit);
         (_table, _name) = (table.Emptied(), HiddenTables.StageOf(table.Name, Guid.NewGuid()));
+        (_key, _keyType) = (table.Key, table.Find(table.Key)?.Type.PlainType);
         ReadAt = AgreedOrigin.LatestIn(_database.Engine.Positions.Through);
     }
 
@@ -49,17 +52,17 @@ internal sealed class TableStage
     /// <exception cref="OperationError">It or an earlier row breaks a constraint. Foreign keys are judged at the commit of the transaction.</exception>
     public ValueTask AddAsync(EncodedRecord row, double? expiresAt = null)
     {
-        if (!RecordReader.TryFind(row, _table.Key, out var value) || new ValueReader(value).Kind == ValueKind.Null)
+        if (!RecordReader.TryFind(row, _key, out var value) || new ValueReader(value).Kind == ValueKind.Null)
         {
-            if (_table.Key != TableDeclaration.HiddenKey) throw OperationError.Bad(AttributeCheck.RequiredProblem(_table.Key));
+            if (_key != TableDeclaration.HiddenKey) throw OperationError.Bad(AttributeCheck.RequiredProblem(_key));
             var (key, record) = (new RecordBuffer(32), new RecordBuilder(_shapes));
             KeyCodec.ToValue(_writes.Keys.Hidden(_database).Next().Span, key);
-            record.Set(_table.Key, key.Written);
+            record.Set(_key, key.Written);
             record.AddAll(row);
             return AddAsync(record.Build(), expiresAt);
         }
 
-        var name = KeyName.Of(value, _table.Find(_table.Key)?.Type.PlainType);
+        var name = KeyName.Of(value, _keyType);
         var own = row with { Values = row.Values.ToArray() };
         _batch.Add(new LocalWrite(_name, name.Key, WriteMode.Insert, own, ExpiresAt: expiresAt) { Condition = WriteCondition.New });
         _bytes += row.Values.Length + row.Shape.NameBytes;

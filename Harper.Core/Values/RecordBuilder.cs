@@ -8,6 +8,7 @@ public sealed class RecordBuilder(ShapeCache shapes)
     private readonly List<(string Name, int Start, int Length)> _attributes = [];
     private readonly RecordBuffer _values = new(256);
     private NamePlaces _places;
+    private Shape _lastShape = Shape.Empty;
 
     /// <summary>Removes all attributes, to begin a new record.</summary>
     public void Clear()
@@ -70,13 +71,8 @@ public sealed class RecordBuilder(ShapeCache shapes)
 
     public EncodedRecord Build()
     {
-        var names = ImmutableArray.CreateBuilder<string>(_attributes.Count);
         var length = 0;
-        foreach (var attribute in _attributes)
-        {
-            names.Add(attribute.Name);
-            length += attribute.Length;
-        }
+        foreach (var attribute in _attributes) length += attribute.Length;
 
         var values = new byte[length];
         var at = 0;
@@ -86,7 +82,7 @@ public sealed class RecordBuilder(ShapeCache shapes)
             at += size;
         }
 
-        return new EncodedRecord(shapes.Intern(names.MoveToImmutable()), values);
+        return new EncodedRecord(CurrentShape(), values);
     }
 
     /// <summary>
@@ -114,6 +110,17 @@ public sealed class RecordBuilder(ShapeCache shapes)
         }
 
         return names.Count == record.Shape.Count ? record : new EncodedRecord(shapes.Intern(names.ToImmutable()), values.AsMemory(0, length));
+    }
+
+    /// <summary>The records of a bulk write have the same names, which are cheaper to compare than to hash.</summary>
+    private Shape CurrentShape()
+    {
+        var isSame = _lastShape.Count == _attributes.Count;
+        for (var index = 0; isSame && index < _attributes.Count; index++) isSame = _lastShape.Names[index] == _attributes[index].Name;
+        if (isSame) return _lastShape;
+        var names = ImmutableArray.CreateBuilder<string>(_attributes.Count);
+        foreach (var attribute in _attributes) names.Add(attribute.Name);
+        return _lastShape = shapes.Intern(names.MoveToImmutable());
     }
 
     private void Put(string name, int start)

@@ -96,8 +96,16 @@ internal readonly record struct WantedLock(LockName Name, LockMode Mode)
 
     /// <summary>The same with the right to commit. That comes last, so that nobody waits for a row while holding it.</summary>
     public static IEnumerable<WantedLock> ToCommit(DatabaseName database, IReadOnlyCollection<LocalWrite> writes) => ToWrite(database, writes).Concat(
-        writes.Where(IsChange).Select(CommittedTable).Distinct().OrderBy(table => table.Value, StringComparer.Ordinal)
+        CommittedTables(writes).Distinct().OrderBy(table => table.Value, StringComparer.Ordinal)
             .Select(table => OfCommits(database, table, LockMode.RowExclusive)));
+
+    /// <summary>Most writes are for the table of the one before, which is cheaper to compare than to hash.</summary>
+    private static IEnumerable<TableName> CommittedTables(IEnumerable<LocalWrite> writes)
+    {
+        TableName last = default;
+        foreach (var write in writes)
+            if (IsChange(write) && CommittedTable(write) is var table && table != last) yield return last = table;
+    }
 
     /// <summary>The declaration of an intent table commits rows of its target.</summary>
     private static TableName CommittedTable(LocalWrite write) =>
