@@ -22,6 +22,9 @@ internal sealed class BufferExceededException(PgTable table) : Exception
 /// <summary>Runs an INSERT, UPDATE, DELETE or COPY of any size, in batches of write intents (ADR 46).</summary>
 internal sealed class LargeStatement
 {
+    /// <summary>A COPY uses a second thread once it has written this many rows.</summary>
+    private const int ParseAheadRows = 5 * WriteIntents.BatchRows;
+
     private readonly PgSession _session;
     private readonly PgTransaction _transaction;
     private readonly PgPrepared _prepared;
@@ -33,6 +36,12 @@ internal sealed class LargeStatement
     private ReturnedRows? _returned;
     private double _beganAt;
     private long _count;
+
+    /// <summary>The rows of a COPY that are parsed, but not yet written.</summary>
+    private List<object?[]> _parsed = [];
+
+    /// <summary>False if parsing may run the check of a domain, which needs the session.</summary>
+    private bool _canParseAhead;
 
     public LargeStatement(PgSession session, PgPrepared prepared, object?[] values, PgTable table, CancellationToken cancellation)
     {
@@ -148,6 +157,7 @@ internal sealed class LargeStatement
     {
         await CopyAsync(data).ConfigureAwait(false);
         await CopyAsync(data.Rest()).ConfigureAwait(false);
+        await WriteCopiedAsync(piece: null).ConfigureAwait(false);
         await FinishAsync().ConfigureAwait(false);
         return new PgWritten($"COPY {_count}", null, []);
     }
@@ -158,21 +168,45 @@ internal sealed class LargeStatement
         select plan.Table.Definition.Declaration?.Find(assigned.Second.Name))
         .Any(column => column?.Sequence is not null || column?.Default?.Contains("nextval", StringComparison.OrdinalIgnoreCase) == true);
 
-    private async Task CopyAsync(CopyPiece piece)
+    private Task CopyAsync(CopyPiece piece) => _canParseAhead && _count >= ParseAheadRows ? ParseAheadAsync(piece) : WriteCopiedAsync(piece);
+
+    /// <summary>Parses a piece while the one before is written. An error in the earlier piece is reported first.</summary>
+    private async Task ParseAheadAsync(CopyPiece piece)
     {
-        List<object?[]>? rows = null;
-        do
+        using var latest = new LatestRows(_scope, _transaction.Pending);
+        var (_, plan, _) = await PlanAsync(latest.Context).ConfigureAwait(false);
+        var parsing = Task.Run(() => Parse(piece, plan, latest.Context));
+        try
+        {
+            await WriteCopiedAsync(piece: null).ConfigureAwait(false);
+        }
+        finally
+        {
+            await ((Task)parsing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        _parsed = await _scope.RetryAsync(() => parsing).ConfigureAwait(false);
+    }
+
+    private List<object?[]> Parse(CopyPiece piece, WriteLowering plan, PgContext context) =>
+        [.. new CopiedRows(piece, ((PgStatement.CopyIn)_statement).Format, plan.Table, plan.Inserted!, context).Read()];
+
+    /// <summary>Writes the parsed rows, and then those of the piece.</summary>
+    private async Task WriteCopiedAsync(CopyPiece? piece)
+    {
+        while (piece is not null || _parsed is not [])
         {
             var changes = await _writer.WriteAsync(Name, async latest =>
             {
                 var (_, plan, _) = await PlanAsync(latest.Context).ConfigureAwait(false);
-                rows ??= [.. new CopiedRows(piece, ((PgStatement.CopyIn)_statement).Format, plan.Table, plan.Inserted!, latest.Context).Read()];
-                return NewRows(latest, plan, rows);
+                _canParseAhead = plan.Inserted!.TrueForAll(column => column.Attribute.Column is { IsCompositeOrDomain: false });
+                if (piece is { } unparsed) _parsed.AddRange(Parse(unparsed, plan, latest.Context));
+                piece = null;
+                return NewRows(latest, plan, _parsed);
             }).ConfigureAwait(false);
-            rows!.RemoveRange(0, changes.Count);
+            _parsed.RemoveRange(0, changes.Count);
             _count += changes.Count;
         }
-        while (rows is not []);
     }
 
     private async Task<(PgLowering Lowering, WriteLowering Plan, TableAccess Access)> PlanAsync(PgContext context)
