@@ -70,7 +70,10 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
         {
             var found = SelectBinder.RowsOf(_first.Wait == LockWait.Skip ? rows.Query : rows.Query with { Limit = most }, within, expectedRows: most + Spare);
             var names = found.Columns.Select(column => column.Name);
-            return new MadeRows(names, Math.Min(found.Estimate, most ?? long.MaxValue), () => LockedAsync(found, locking, most ?? long.MaxValue), found);
+
+            // An estimate reads index entries, and cannot improve on a LIMIT of one row.
+            var estimate = most == 1 ? 1 : Math.Min(found.Estimate, most ?? long.MaxValue);
+            return new MadeRows(names, estimate, () => LockedAsync(found, locking, most ?? long.MaxValue), found);
         });
         var columns = rows.From(alias).Zip(rows.Columns, (read, own) => own.Value.Type == PgType.Unknown ? own : read).SkipLast(_tables.Count);
         return Lowered.Of([.. columns], [Lowered.SourceOf(locked, alias)]);
