@@ -1,0 +1,89 @@
+using System.Diagnostics;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Locks the rows of FOR UPDATE and FOR SHARE.</summary>
+internal sealed partial class PgStatementLocks
+{
+    /// <summary>After a longer wait the statement runs again in any case, since the wait would count against the deadline of its searches.</summary>
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(1);
+
+    public async Task<IEnumerable<object?[]>> LockAsync(RowLocking locking, List<object?[]> rows, int most)
+    {
+        if (!_canRestart) throw PgError.NotServed("FOR UPDATE or FOR SHARE within COPY or EXPLAIN ANALYZE");
+        var (first, began) = (locking.Tables[0].Table, Stopwatch.GetTimestamp());
+        if (locking.Tables.Exists(each => each.Table.Database != first.Database)) throw PgError.NotServed("locking rows of two databases in one SELECT");
+        if (IsDeferred) await AskDeferredAsync(locking.Wait == LockWait.Skip ? [] : rows.SelectMany(LocksOf)).ConfigureAwait(false);
+        var depth = _locks.Depth;
+        using var reads = new WriteDependencies(first.Database, _transaction.ContextOf(Host), isDeclared: false);
+        if (locking.Wait != LockWait.Skip) reads.RefuseConcurrentUpdates(rows.SelectMany(RequiredBy));
+        if (locking.Wait == LockWait.Skip)
+        {
+            rows = rows.FindAll(row => !HasIntents(row));
+            if (rows is []) return rows;
+            rows = await TakeFreeAsync(rows).ConfigureAwait(false);
+            if (rows.Exists(HasIntents))
+            {
+                _locks.ReleaseTo(depth);
+                throw new RestartException(RestartReason.RowChanged);
+            }
+        }
+        else if (!await _locks.TryTakeAsync(first.Database, rows.SelectMany(LocksOf), locking.Wait, cancellation).ConfigureAwait(false))
+        {
+            throw PgError.Of("55P03", $"could not obtain lock on row in relation \"{first.Name}\"");
+        }
+
+        reads.RefuseConcurrentUpdates(rows.SelectMany(RequiredBy));
+        if (_transaction.Isolation is null && HasChangedRows(rows.SelectMany(LocksOf)))
+        {
+            // The lock on a deleted row would block the next insert of its key.
+            if (reads.AreDeleted(rows.SelectMany(RequiredBy))) _locks.ReleaseTo(depth);
+            throw new RestartException(RestartReason.RowChanged);
+        }
+
+        return Stopwatch.GetElapsedTime(began) < LongWait ? rows : throw new RestartException(RestartReason.LongWait);
+
+        // A row that has changed during the statement was locked during it, so SKIP LOCKED may pass it. After a restart, the workers of a
+        // busy queue would only meet the next such row.
+        async Task<List<object?[]>> TakeFreeAsync(List<object?[]> candidates)
+        {
+            for (var isRepeated = false; candidates is not []; isRepeated = true)
+            {
+                var isTaken = await _locks.TakeFreeAsync(first.Database, [.. candidates.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation)
+                    .ConfigureAwait(false);
+                List<object?[]> taken = [.. candidates.Where((_, place) => isTaken[place])];
+                if (taken is [] && isRepeated) break;
+                if (most > 1 || candidates.Count == 1 || _transaction.Isolation is not null || !HasChangedRows(taken.SelectMany(LocksOf))) return taken;
+                _locks.ReleaseTo(depth);
+                candidates = [.. candidates.Except(taken).Where(row => !HasChangedRows(LocksOf(row)))];
+            }
+
+            throw new RestartException(RestartReason.RowChanged);
+        }
+
+        bool HasIntents(object?[] row) => _transaction.IntentWaits.FindBlocker(first.Database, LocksOf(row)) is not null;
+
+        IEnumerable<RequiredLock> RequiredBy(object?[] row) => locking.Tables.Zip(LocksOf(row), (each, wanted) =>
+            new RequiredLock(wanted, each.Table.Definition, each.Mode == LockMode.ForKeyShare ? LockPurpose.Parent : LockPurpose.Change));
+
+        IEnumerable<WantedLock> LocksOf(object?[] row) => locking.Tables.Zip(row[^locking.Tables.Count..], (each, key) => WantedLock.OfRow(
+            first.Database, each.Table.Definition.Name, KeyName.Of(SqlCodec.Encode(key), each.Table.Definition.KeyType).Key, each.Mode));
+    }
+
+    public async ValueTask<object?[]?> LockAsync(RowLocking locking, PointLookup lookup)
+    {
+        if (await lookup.FindAsync().ConfigureAwait(false) is not { } found) return null;
+        if (_deferred is { Relations: [PgTable table] } && NarrowStatements.LocksByKey(statement, table)
+            && locking is { Wait: LockWait.Wait, Tables: [var only] } && found.StoredKey is { } key)
+            return await LockByKeyAsync(lookup, WantedLock.OfRow(table.Database, table.Definition.Name, key, only.Mode)).ConfigureAwait(false);
+        return (await LockAsync(locking, [lookup.Project(found)], most: 1).ConfigureAwait(false)).FirstOrDefault();
+    }
+
+    private bool HasChangedRows(IEnumerable<WantedLock> locks) => locks.Where(one => one.Name.Kind == LockKind.Row).GroupBy(one => one.Name.OfItsTable)
+        .Any(rows => Host.Session.HasChanged(rows.Key.Database, new TableName(rows.Key.Table), rows.Select(row => row.Key)));
+}

@@ -1,0 +1,134 @@
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Locks the tables of a statement, and catches up with the leader before they are read.</summary>
+internal sealed partial class PgStatementLocks
+{
+    /// <summary>What the statement names. A cached statement knows that without a catalog.</summary>
+    private StatementRelations Relations()
+    {
+        if (Prepared is not null && session.Parts.Statements.Find(Prepared, session, _transaction.Settings)?.Relations is { } known) return known;
+        using var host = session.HostOf(statement, cancellation);
+        return new StatementRelations(statement, _transaction.ContextOf(host).Catalog);
+    }
+
+    private List<ReadSpan>? SpansOf(PgTable table)
+    {
+        if (NarrowStatements.OnlyUpserts(statement, table)) return [];
+        var values = Values();
+        return new ReadSpanFinder(table, Parameter).Find(statement);
+
+        (object?, PgType) Parameter(int number) =>
+            number <= values.Length ? (values[number - 1], Prepared!.Types[number - 1]) : (null, PgType.Unknown);
+    }
+
+    private Task PrepareTablesAsync(bool isBlind)
+    {
+        var named = Relations();
+        var relations = named.All;
+        if (relations is [PgTable only] && session.Caller.Rules is null)
+        {
+            if (_transaction.Settings.ReadsOneMoment) _spans = SpansOf(only);
+            if (Prepared is not null && NarrowStatements.ReadsOwnRow(statement, only, _transaction.Pending.Of(only), Prepared.Types, Values))
+                return Task.CompletedTask;
+        }
+
+        _target = named.Target;
+        _otherTargets = named.OtherTargets;
+        if (IsStepwise) return LockTablesAsync(relations);
+        if (NeedsSteps = named.IsStepwise) return Task.CompletedTask;
+        _isByKey = named.IsByKey;
+        var (hasMoment, needsMoment) = (_transaction.Isolation is not null, _transaction.Settings.ReadsOneMoment);
+
+        // A rule by row may follow relationships to other tables.
+        _onlyInserts = !needsMoment && _target is not null && session.Caller.Rules is null && _transaction.Pending.Schema is null
+            && (IsOptimistic ? NarrowStatements.OnlyUpserts(statement, _target) : NarrowStatements.OnlyInserts(statement, _target)) && MayLock(_target);
+        if (!needsMoment && !CallsRoutines && _target is not null && (_isByKey || _onlyInserts || (isBlind && relations.Count == 1)))
+        {
+            _isCurrent = false;
+            return Task.CompletedTask;
+        }
+
+        if (_locks.Leases.AreInUse && IsCoveredByLeases(relations)) return Task.CompletedTask;
+        if (named.OnlyReads is not { } database) return TryDefer(relations) ? Task.CompletedTask : LockTablesAsync(relations);
+        return hasMoment || _transaction.Settings.ReadsLocally || database == CaughtUp ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
+    }
+
+    private async Task LockTablesAsync(List<PgRelation?> relations)
+    {
+        var (hasMoment, readsHere) = (_transaction.Isolation is not null, _transaction.Settings.ReadsLocally);
+        foreach (var tables in relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).GroupBy(table => table.Database))
+        {
+            var hasAsked = await _locks.TakeAsync(tables.Key, TableLocksOf(tables), cancellation).ConfigureAwait(false);
+            if (hasMoment) continue;
+            if (tables.Key == _target?.Database && _target.Definition.Declaration is null) await BecomeCurrentAsync().ConfigureAwait(false);
+            else if (!hasAsked && tables.Any(table => table == _target || IsStepwise || statement.LocksRows || (IsLinearizable(table) && !readsHere)))
+                await _locks.CatchUpAsync(tables.Key, cancellation).ConfigureAwait(false);
+        }
+
+        foreach (var database in readsHere ? [] : CountersReadBy(relations))
+            await _locks.TryCatchUpAsync(database, wantsCounters: true, cancellation).ConfigureAwait(false);
+
+        // The catalog, a view, or a table that another node has just made.
+        if (!hasMoment && !readsHere && relations.Exists(relation => relation is not PgTable))
+            await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
+    }
+
+    private IEnumerable<WantedLock> TableLocksOf(IEnumerable<PgTable> tables) =>
+        from table in tables
+        let isWritten = table == _target || _otherTargets.Contains(table)
+        where (isWritten ? !IsOptimistic : statement.LocksRows) && MayLock(table)
+        select WantedLock.OfTable(table.Database, table.Definition.Name, isWritten ? LockMode.RowExclusive : LockMode.RowShare);
+
+    private bool IsLinearizable(PgTable table) => table.Definition.Declaration is not null || _locks.Leases.IsLeased(table.Database, table.Definition.Name);
+
+    /// <summary>A lease also keeps the views of its database current, because every schema change invalidates it.</summary>
+    private bool IsCoveredByLeases(List<PgRelation?> relations)
+    {
+        if (statement is PgStatement.Write || statement.LocksRows) return false;
+        if (relations.Exists(one => one is PgView view && view.Declared.RequiredRoutines.Any())) return false;
+        var tables = relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).ToList();
+        if (tables is not [{ Database: var database }, ..] || tables.Exists(table => table.Database != database)) return false;
+        if (!relations.TrueForAll(one => one is PgTable || (one is PgView view && view.Home.Database == database.Value))) return false;
+
+        // A row-level security policy may follow relationships to other tables.
+        var mayReadOthers = session.Caller.Rules is not null && tables.Exists(table => session.IsUnderRule(table));
+        return mayReadOthers ? _locks.Leases.CoverAll(database) : _locks.Leases.Cover(database, tables.ConvertAll(table => table.Definition.Name));
+    }
+
+    /// <summary>Who may only read a table is refused later, and must not hold up others until then.</summary>
+    private static bool MayLock(PgTable table) => (table.Permission.Granted & ~Grants.Read) != 0;
+
+    /// <summary>The databases of whose sequences a statement shows the last values.</summary>
+    private IEnumerable<DatabaseName> CountersReadBy(List<PgRelation?> relations) => relations.Exists(one => one is CatalogTable { Name: "pg_sequences" })
+        ? session.Parts.Data.Databases.All.Where(database => database.Engine.Catalog.Schema.Sequences.Any()).Select(database => database.Name)
+        : relations.OfType<PgSequence>().Select(sequence => new DatabaseName(sequence.Home.Database)).Distinct();
+
+    /// <summary>A table that SQL has not made can be dropped on one node alone, which only the dearer question finds out.</summary>
+    private async Task BecomeCurrentAsync()
+    {
+        var (database, table) = (_target!.Database, _target.Definition);
+        _isCurrent = true;
+
+        // Whoever has locked the table may be about to remove what the INSERT has failed for.
+        if (_onlyInserts
+            && await _locks.TakeAsync(database, [WantedLock.OfTable(database, table.Name, LockMode.RowExclusive)], cancellation).ConfigureAwait(false))
+            return;
+        try
+        {
+            await (table.Declaration is null ? AskAsync() : _locks.CatchUpAsync(database, cancellation)).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (error.LacksAgreement && !_locks.IsCutOff)
+        {
+            // The leader may have changed during the question.
+            await AskAsync().ConfigureAwait(false);
+        }
+
+        Task AskAsync() => session.Parts.Data.CatchUpAsync(database, table.Name, cancellation);
+    }
+}
