@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Harper.Tests.Support;
 using Xunit;
@@ -9,7 +10,7 @@ namespace Harper.Tests.Postgres;
 public sealed class JobQueueSpecs(ApplicationCluster cluster) : IClassFixture<ApplicationCluster>
 {
     private const string HangfireReport = "0 left, 0 failed, 1 recurring\nSucceeded, 24 hours\ndone\n", GraphileReport = "0 left\nnotified\ndone\n";
-    private const int FewJobs = 30, ManyJobs = 10_000, MaxRestarts = 3;
+    private const int FewJobs = 30, ManyJobs = 10_000, MaxRestarts = 3, Parts = 10, PartsBeforeKill = 3;
 
     [Fact]
     public Task Hangfire_should_run_jobs_on_all_nodes() => RunAsync("hangfire", FewJobs, HangfireReport);
@@ -25,26 +26,22 @@ public sealed class JobQueueSpecs(ApplicationCluster cluster) : IClassFixture<Ap
 
     private static void Print(string line) => TestContext.Current.TestOutputHelper!.WriteLine(line);
 
-    private static async Task PrintRatesAsync(PgProbe probe)
+    private static TimeSpan CpuTimeOf(HostProcess node)
     {
-        var rates = await probe.RowsAsync("""
-            WITH parts AS (SELECT at, (row_number() OVER (ORDER BY at) - 1) / 1000 AS part FROM finished),
-            rates AS (SELECT part, round(count(*) / extract(epoch FROM max(at) - min(at))) AS rate FROM parts GROUP BY part)
-            SELECT string_agg(rate::text, ' ' ORDER BY part) FROM rates
-            """);
-        Print($"Jobs per second, from the first thousand to the last: {rates}");
-        Print($"Jobs that ran more than once: {await probe.RowsAsync("SELECT count(*) FROM finished WHERE runs > 1")}");
+        using var process = Process.GetProcessById(node.Id);
+        return process.TotalProcessorTime;
     }
 
     /// <summary>A worker process may exit when it loses its connections. It is then restarted, as a service manager would do.</summary>
-    private static async Task SuperviseAsync(InstalledApplication queue, string host, string count, Task outage)
+    private static async Task SuperviseAsync(InstalledApplication queue, HostProcess node, string count, Task outage)
     {
+        var host = node.Address;
         for (var restarts = 0; restarts < MaxRestarts; restarts++)
         {
             var output = await queue.TryRunAsync(host, "work", count);
             Print($"Workers on {host}: {output[..Math.Min(output.Length, 1000)]}");
             if (InstalledApplication.HasSucceeded(output)) return;
-            await outage;
+            if (!node.IsRunning) await outage;
         }
 
         await queue.RunAsync(host, "work", count);
@@ -65,8 +62,8 @@ public sealed class JobQueueSpecs(ApplicationCluster cluster) : IClassFixture<Ap
         await queue.RunAsync(hosts[0], "enqueue", count);
         if (killsLeader)
         {
-            var outage = KillLeaderAsync(queue, afterJobs: jobs / 3);
-            await Task.WhenAll([outage, .. hosts.Select(host => SuperviseAsync(queue, host, count, outage))]);
+            var outage = KillLeaderAsync(queue, jobs);
+            await Task.WhenAll([WatchRestAsync(outage), .. cluster.Nodes.Select(node => SuperviseAsync(queue, node, count, outage))]);
         }
         else
         {
@@ -78,27 +75,40 @@ public sealed class JobQueueSpecs(ApplicationCluster cluster) : IClassFixture<Ap
             using var probe = await PgProbe.LogInToAsync(host, queue.Database);
             Assert.Equal($"{jobs}|1|{jobs}|3", await probe.RowsAsync("SELECT count(*), min(number), max(number), count(DISTINCT node) FROM finished"));
             Assert.Equal("t", await probe.RowsAsync("SELECT runs > 1 FROM finished WHERE number = 5"));
-            if (killsLeader && host == hosts[0]) await PrintRatesAsync(probe);
+            if (killsLeader && host == hosts[0])
+                Print($"Jobs that ran more than once: {await probe.RowsAsync("SELECT count(*) FROM finished WHERE runs > 1")}");
         }
 
         Assert.Equal(report, await queue.RunAsync(hosts[2], "report", count));
+
+        async Task WatchRestAsync(Task outage)
+        {
+            await outage;
+            for (var part = PartsBeforeKill + 2; part <= Parts; part++) await WatchAsync(queue, jobs * part / Parts);
+        }
     }
 
-    /// <summary>The node stays down until the other two have run 500 more jobs.</summary>
-    private async Task KillLeaderAsync(InstalledApplication queue, int afterJobs)
+    /// <summary>The node stays down until the other two have run another tenth of the jobs.</summary>
+    private async Task KillLeaderAsync(InstalledApplication queue, int jobs)
     {
-        await UntilFinishedAsync(afterJobs);
+        for (var part = 1; part <= PartsBeforeKill; part++) await WatchAsync(queue, jobs * part / Parts);
         var leader = await Voters.LeaderAsync(cluster.Nodes);
         await leader.KillAsync();
-        await UntilFinishedAsync(afterJobs + 500);
+        Print($"Killed {leader.Address}");
+        await WatchAsync(queue, jobs * (PartsBeforeKill + 1) / Parts);
         await leader.StartAndWaitAsync();
+    }
 
-        async Task UntilFinishedAsync(int jobs)
-        {
-            using var probe = await PgProbe.LogInToAsync(cluster.Nodes.First(node => node.IsRunning).Address, queue.Database);
-            var sql = $"SELECT count(*) >= {jobs} FROM finished";
-            await Wait.UntilAsync(
-                async () => (await probe.AskAsync(sql)).Contains("; t; ", StringComparison.Ordinal), $"{jobs} jobs have run", 10 * Wait.Seconds);
-        }
+    /// <summary>Waits until so many jobs have run. It also prints the nodes' CPU time, which depends less on the machine's load.</summary>
+    private async Task WatchAsync(InstalledApplication queue, int jobs)
+    {
+        var running = cluster.Nodes.FindAll(node => node.IsRunning);
+        var (before, watch) = (running.ConvertAll(CpuTimeOf), Stopwatch.StartNew());
+        using var probe = await PgProbe.LogInToAsync(running[0].Address, queue.Database);
+        var sql = $"SELECT count(*) >= {jobs} FROM finished";
+        await Wait.UntilAsync(
+            async () => (await probe.AskAsync(sql)).Contains("; t; ", StringComparison.Ordinal), $"{jobs} jobs have run", 10 * Wait.Seconds);
+        var cpu = running.Zip(before, (node, start) => (CpuTimeOf(node) - start).TotalSeconds).Sum();
+        Print($"Up to job {jobs}: {watch.Elapsed.TotalSeconds:F1} s, and {cpu:F1} s of CPU on {running.Count} nodes");
     }
 }
