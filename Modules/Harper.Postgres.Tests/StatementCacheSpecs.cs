@@ -16,6 +16,8 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
         CREATE TABLE shop (id int8 PRIMARY KEY, name text UNIQUE);
         CREATE TABLE stock (shop int, item int, qty int DEFAULT 7, price numeric(8, 2), at timestamp, code char(4), PRIMARY KEY (shop, item));
         CREATE VIEW cheap AS SELECT * FROM stock WHERE price < 9;
+        CREATE FUNCTION items_of(int) RETURNS SETOF int LANGUAGE sql AS 'SELECT item FROM stock, unnest(ARRAY[$1]) s WHERE shop = s';
+        CREATE FUNCTION twice(int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 2 * $1; END';
         INSERT INTO shop VALUES (0, 's0'), (1, 's1'), (2, 's2'), (9007199254740993, 'large');
         INSERT INTO stock SELECT n % 4, n, n, n * 1.5, date '2020-01-01' + n, 'c' || n FROM generate_series(0, 40) n
         """;
@@ -32,6 +34,10 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
         "SELECT item FROM stock WHERE at = date '2020-01-01' + $1 OR price = $1 OR code LIKE 'c3' || $1 || '%' ORDER BY 1",
         "SELECT qty / ($1 + 9), count(*) FROM stock WHERE item = ANY (ARRAY[$1, 20]) GROUP BY qty / ($1 + 9) ORDER BY 1",
         "WITH t AS (SELECT generate_series(1, $1) n) SELECT n, lag(n, $1 / 2) OVER (ORDER BY n), (SELECT $1 + n) FROM t ORDER BY n",
+        "SELECT n, name FROM unnest(ARRAY[$1, 1]) WITH ORDINALITY u (id, n) JOIN shop USING (id) ORDER BY n",
+        "SELECT a, b FROM generate_series(1, $1) a, generate_series(a, $1) b ORDER BY a, b",
+        "SELECT * FROM jsonb_to_record(jsonb_build_object('a', $1)) AS r (a int)",
+        "SELECT * FROM twice($1)",
         "INSERT INTO stock VALUES (7, $1, DEFAULT), (8, $1, $1) ON CONFLICT (shop, item) DO UPDATE SET qty = stock.qty + 1 RETURNING qty",
         "UPDATE stock SET qty = qty + $1, price = price + 0.5 WHERE shop = 7 AND item = $1 RETURNING qty",
         "UPDATE stock SET item = item + 100 WHERE shop = 8 AND item = $1",
@@ -67,6 +73,8 @@ public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<K
         [
             .. Statements,
             "SELECT $1 * 1.0, $1 * 1.00, ($1 * interval '1 day')::text, ($1 * interval '24 hours')::text",
+            "SELECT * FROM items_of($1) a LEFT JOIN twice(a + $1) b ON true ORDER BY a",
+            "SELECT count(*) FROM generate_series($1::int8, 9, $1 + 1), now() t WHERE t = now()",
             "SELECT 6 / ($1 - 2) FROM shop WHERE id = 1",
             "SELECT string_agg(name, $1::text ORDER BY id) FROM (SELECT * FROM shop ORDER BY id LIMIT $1) s",
             "SELECT name FROM shop WHERE name LIKE ANY (ARRAY['%' || $1]) OR id = $1 / 2::float8 ORDER BY id",

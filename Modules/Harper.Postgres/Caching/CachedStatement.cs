@@ -42,7 +42,8 @@ internal sealed class CachedStatement(BindingScope scope, PgType[] types, Action
     public async ValueTask<BoundStatement?> BindAsync(PgPrepared prepared, PgContext context, object?[] values)
     {
         var relations = new StatementRelations(prepared.Statement, context.Catalog);
-        IsUncacheable = !relations.All.TrueForAll(HasFixedTypes) || PgLowering.SetsAlone(prepared.Statement);
+        var named = ViewLowering.RelationsOf(prepared.Statement, context.Catalog, omitsFunctions: true);
+        IsUncacheable = !named.TrueForAll(one => HasFixedTypes(one.Relation)) || PgLowering.SetsAlone(prepared.Statement);
         if (IsUncacheable) return null;
         try
         {

@@ -44,7 +44,9 @@ internal sealed class ViewLowering(PgLowering statement, string database, ViewDe
     public static PgStatement.Read StatementOf(ViewDeclaration view) => Parsed.GetValue(view, one => (PgStatement.Read)PgParser.Parse(one.Query)[0]);
 
     /// <summary>What a statement names, also through views, each with the query that names it. A name that means nothing gives null.</summary>
-    public static List<(PgRelation? Relation, PgStatement Reader)> RelationsOf(PgStatement statement, PgCatalog catalog)
+    /// <param name="omitsFunctions">Otherwise a function in FROM counts as an unknown relation, since it may read any table.</param>
+    public static List<(PgRelation? Relation, PgStatement Reader)> RelationsOf(
+        PgStatement statement, PgCatalog catalog, bool omitsFunctions = false)
     {
         var found = Named(statement);
         for (var place = 0; place < found.Count; place++)
@@ -58,6 +60,7 @@ internal sealed class ViewLowering(PgLowering statement, string database, ViewDe
         List<(PgRelation? Relation, PgStatement Reader)> Named(PgStatement reader) =>
         [
             .. from path in reader.Tables
+               where !omitsFunctions || !reader.Calls.Exists(call => ReferenceEquals(call.Path, path))
                let relation = catalog.Find(path)
                where relation is not null || path is not [var name] || !reader.CommonNames.Contains(name.Value)
                select (relation, reader),
