@@ -23,7 +23,8 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
 {
     private readonly PostgresPorts? _ports = config.Postgres is (null, null) ? null : PortsOf(config);
     private DuplicateKeyCheck? _duplicates;
-    private ClusterSessions? _sessions;
+
+    public ClusterSessions? Sessions { get; private set; }
 
     /// <summary>Computes the defaults and checks of declared tables, also on a node that opens no port of this protocol.</summary>
     public static IExpressionDialect Dialect { get; } = new LateDialect();
@@ -40,15 +41,15 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
         node.Cluster.AddAlarms(_duplicates.Alarms);
 
         // A node without these ports still lists the sessions of others, and may lead, and so have their locks.
-        _sessions = new ClusterSessions(node.Cluster.Others, node.Cluster.View, node.Data);
-        node.Operations.Add(new SqlSessionOperations(_sessions));
+        Sessions = new ClusterSessions(node.Cluster.Others, node.Cluster.View, node.Data);
+        node.Operations.Add(new SqlSessionOperations(Sessions));
         _ports?.Register(node);
     }
 
     public void Serve(ModuleContext node)
     {
         _duplicates?.StartIfDue();
-        _ports?.Serve(node, _sessions!);
+        _ports?.Serve(node, Sessions!);
     }
 
     public Task MoveClientsAsync(bool isLeaving) => _ports?.MoveClientsAsync() ?? Task.CompletedTask;

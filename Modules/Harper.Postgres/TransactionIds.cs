@@ -3,8 +3,6 @@ namespace Harper.Actors.Postgres;
 /// <summary>Gives the transactions of one session their IDs: a time that this node never repeats, and the node's index in the cluster.</summary>
 internal sealed class TransactionIds(PgParts parts)
 {
-    private const int NodeBits = 10;
-
     /// <summary>The start of 2020, in the units of <see cref="UuidClock"/>.</summary>
     private const long Epoch = 1_577_836_800_000L << 12;
 
@@ -12,8 +10,8 @@ internal sealed class TransactionIds(PgParts parts)
     private DateTimeOffset? _began;
     private long _id;
 
-    /// <inheritdoc cref="Core.Sql.Postgres.PgSettings.NextTransactionId"/>
-    public static long Next() => (UuidClock.Next() - Epoch) << NodeBits;
+    /// <summary>The time as an ID.</summary>
+    public static long Clock() => (UuidClock.Next() - Epoch) << Operations.ClusterSessions.NodeBits;
 
     /// <inheritdoc cref="Core.Sql.Postgres.PgSettings.AssignedTransactionId"/>
     public long? Find(DateTimeOffset began)
@@ -26,7 +24,7 @@ internal sealed class TransactionIds(PgParts parts)
     {
         lock (_lock)
         {
-            if (_began != began) _id = Next() + parts.Sessions.NodeIndex;
+            if (_began != began) _id = parts.Sessions.NewTransactionId(Clock());
             _began = began;
             return _id;
         }

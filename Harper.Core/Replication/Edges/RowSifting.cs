@@ -57,7 +57,12 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     {
         var kept = ImmutableArray.CreateBuilder<LoggedChange>(changes.Length);
         foreach (var logged in changes)
+        {
+            // The payload of a NOTIFY often contains rows, and no filter can tell whose they are (ADR 56).
+            if (_toEdge && !filter.Down.IsEmpty && logged.Change.Kind == ChangeKind.Message && logged.Change.Table == HiddenTables.Sequences) continue;
             if (!filter.Limits(logged.Change.Table, _toEdge) || Passes(entry, logged, catalog)) kept.Add(logged);
+        }
+
         Flush(entry, send);
         return kept.Count == changes.Length ? changes : kept.DrainToImmutable();
     }

@@ -64,8 +64,15 @@ internal sealed class ConstraintJudge(RowSpace rows)
                 throw Breaches.Null(table, column.Name, row);
         }
 
-        if (table.Checks.IsEmpty) return;
+        if (!table.Checks.IsEmpty) CheckConditions(table, row, isWhole);
+        foreach (var index in table.Indexes)
+            if (index.Routines is not null && (isWhole || index.Reads.All(Has))) RoutinePrecheck.OfIndex(rows.Expressions, table, index, row);
 
+        bool Has(string column) => row.Shape.IndexOf(column) >= 0;
+    }
+
+    private void CheckConditions(TableDeclaration table, EncodedRecord row, bool isWhole)
+    {
         // A stage gathers the rows that a table has already, for which NOT VALID is meant.
         var failed = table.Checks.Where(check => (check.IsValid || table.StagedAs is null) && (isWhole || check.Condition.Columns.All(Has)))
             .Where(check => rows.Expressions.Holds(table, check.Condition, row) == false);

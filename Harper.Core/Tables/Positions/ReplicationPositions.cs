@@ -182,6 +182,9 @@ public sealed record ReplicationPositions
     /// <summary>Peer → the filter on rows under which <see cref="Taken"/> and <see cref="Given"/> hold (rule 48).</summary>
     internal ImmutableDictionary<NodeName, Edges.RowFilter> RowFilters { get; init; } = [];
 
+    /// <summary>Whether <see cref="HasOnlySomeRows"/> holds for any table.</summary>
+    internal bool ReceivesFilteredRows => !RowFilters.IsEmpty && RowFilters.Any(peer => peer.Value.Edge != peer.Key && !peer.Value.Down.IsEmpty);
+
     /// <summary>Whether this node is an edge that gets the table through a filter on rows.</summary>
     internal bool HasOnlySomeRows(TableName table) =>
         !RowFilters.IsEmpty && RowFilters.Any(peer => peer.Value.Edge != peer.Key && peer.Value.Down.ContainsKey(table));

@@ -67,3 +67,17 @@ DO $$ DECLARE s shade; BEGIN RAISE INFO '%', (SELECT s.x FROM (SELECT 2 x) s); P
 CREATE FUNCTION doubled_text(t text) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN t || t; END'; SELECT doubled_text('é' COLLATE "C")
 CREATE FUNCTION set_both() RETURNS int LANGUAGE plpgsql SET app.a = 'f' SET app.b = 'f' AS $$ BEGIN SET app.a = 'x'; SET LOCAL app.b = 'x'; RETURN 1; END $$
 SET app.a = 'o'; SET app.b = 'o'; SELECT set_both(); SHOW app.a; SHOW app.b
+CREATE FUNCTION run_set(command text) RETURNS int LANGUAGE plpgsql SET app.a = 'f' AS $$ BEGIN EXECUTE command; RETURN 1; END $$
+SET app.a = 'o'; BEGIN; SET LOCAL app.a = 'l'; SELECT run_set('SET app.a = o'); SHOW app.a; COMMIT; SHOW app.a
+BEGIN; SET LOCAL app.a = 'l'; SELECT run_set($q$SELECT set_config('app.a', 'o', false)$q$); SHOW app.a; COMMIT
+BEGIN; SET LOCAL app.a = 'l'; SELECT run_set('SET app.a = o; SET LOCAL app.a = m'); SHOW app.a; COMMIT; SHOW app.a
+BEGIN; SET LOCAL app.a = 'l'; SELECT run_set($q$DO 'BEGIN SET app.a = o; PERFORM 1 / 0; EXCEPTION WHEN OTHERS THEN END'$q$); SHOW app.a; COMMIT
+CREATE TYPE spot AS (x int, y int); CREATE TABLE spots (x int PRIMARY KEY, y int, z int); INSERT INTO spots VALUES (1, 2, 3)
+DO $$ DECLARE s spot; BEGIN RAISE INFO '%', (SELECT s.y FROM spots s); END $$
+DO $$ DECLARE s spot := (5, 6); BEGIN PERFORM 1 FROM spots s WHERE s.x = 1; END $$
+DO $$ DECLARE s spot := (5, 6); BEGIN UPDATE spots s SET z = s.y; END $$
+DO $$ DECLARE s spots; BEGIN RAISE INFO '%', (SELECT s.y FROM (SELECT 2 y) s); END $$
+DO $$ DECLARE s spot := (5, 6); BEGIN RAISE INFO '%', (SELECT s.z FROM spots s); END $$
+DO $$ DECLARE s spot := (5, 6); BEGIN RAISE INFO '%', (SELECT s.y FROM (SELECT 2 x) s); END $$
+DO $$ DECLARE s record; BEGIN SELECT 1 y INTO s; RAISE INFO '%', (SELECT s.y FROM spots s); END $$
+CREATE FUNCTION y_of(s spot) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT s.y FROM spots s); END $$; SELECT y_of((5, 6))

@@ -171,3 +171,15 @@ SELECT * FROM t ORDER BY l
 SELECT * FROM v
 DROP FUNCTION IF EXISTS fold, nowhere.f(), o(no_type)
 BEGIN; DROP PROCEDURE twice(int, int); ROLLBACK; DROP PROCEDURE twice(IN int); DROP SCHEMA s CASCADE
+-- The columns that an unquoted body depends on
+CREATE TABLE part (a int PRIMARY KEY, b int, c int, d int, e int, f int); INSERT INTO part VALUES (1, 2, 3, 4, 5, 6)
+CREATE FUNCTION reads_b() RETURNS int RETURN (SELECT b FROM part)
+CREATE PROCEDURE writes_c() BEGIN ATOMIC UPDATE part SET c = 0 WHERE a = 1; INSERT INTO part (a, d) VALUES (2, 0); END
+ALTER TABLE part DROP b
+ALTER TABLE part DROP c
+ALTER TABLE part DROP d
+ALTER TABLE part DROP e
+ALTER TABLE part RENAME f TO g; ALTER TABLE part ALTER g TYPE text, ADD h int; SELECT reads_b()
+ALTER TABLE part DROP b CASCADE
+SELECT reads_b()
+CALL writes_c(); SELECT * FROM part ORDER BY a

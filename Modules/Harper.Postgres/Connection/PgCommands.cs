@@ -58,7 +58,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies, bool isLa
     private void ResetAll()
     {
         var before = _transaction.Settings;
-        _transaction.Set(_ => _transaction.First, isLocal: false);
+        _transaction.ResetAll();
         KeepModes(before);
     }
 

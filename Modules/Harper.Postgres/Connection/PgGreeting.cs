@@ -74,7 +74,6 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             ProcessId = process,
             TransactionId = ids.Of,
             AssignedTransactionId = ids.Find,
-            NextTransactionId = TransactionIds.Next,
             Seeded = new SessionRandom(),
             MaxConnections = _parts.Limits.Connections,
             Languages = RoutineLanguages.Instance,

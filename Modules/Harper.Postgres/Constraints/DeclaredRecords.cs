@@ -110,7 +110,8 @@ internal sealed class DeclaredRecords
         var names = _plan.Inserted!.Select(column => column.Name);
         var shape = _constraints.Judge.Shapes.Intern([.. hasHiddenKey ? names.Prepend(_table.PrimaryKey) : names]);
         var needed = _declared.Columns.Where(column => column.HasDefault || column.IsRequired || column.Name == _table.PrimaryKey);
-        return (shape, _declared is { Checks: [], HasGenerated: false } && needed.All(column => shape.IndexOf(column.Name) >= 0));
+        var hasNoExpressions = _declared is { Checks: [], HasGenerated: false } && _declared.Indexes.All(index => index.Routines is null);
+        return (shape, hasNoExpressions && needed.All(column => shape.IndexOf(column.Name) >= 0));
     }
 
     private EncodedRecord PatchOf(List<PgColumn> columns, IEnumerable<object?> values)

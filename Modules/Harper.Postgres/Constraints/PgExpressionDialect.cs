@@ -33,27 +33,37 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
     };
 
     /// <summary>Computes in UTC, so that all nodes and sessions judge a row alike.</summary>
-    public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) => new LazyExpressions(database, schema, now);
+    public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) => new LazyExpressions(database, schema, now, statement: null);
+
+    /// <summary>The same within a statement, whose cancellation and timeout also end user-defined functions.</summary>
+    public static IExpressions OpenChecks(DatabaseName database, DatabaseSchema schema, ISqlHost statement) =>
+        new LazyExpressions(database, schema, statement.Now.ToUnixTimeMilliseconds(), statement);
 
     /// <summary>For the defaults of a session, which follow its zone, its user and the beginning of its transaction.</summary>
-    public static IExpressions Open(DatabaseName database, DatabaseSchema schema, PgSettings settings, DateTimeOffset began)
+    public static IExpressions OpenDefaults(DatabaseName database, DatabaseSchema schema, PgContext context)
     {
-        var host = HostOf(database, schema);
-        return new RowExpressions(host, SettingsIn(database, settings), began, host.Begin);
+        var host = new RowHost(CatalogOf(database, schema), budget: null, context.Host);
+        return new RowExpressions(host, SettingsIn(database, context.Settings), context.Began, host.Begin);
     }
 
     public IIndexKeyWriter? OpenIndex(DatabaseName database, TypedIndex index)
     {
-        var host = HostOf(database, IndexBinder.SchemaOf(index));
+        var host = HostOf(database, index);
         var lowering = LoweringOn(host, database);
         return IndexBinder.Bind(database, index, lowering) is { } bound ? new IndexKeyWriter(bound, new Formulas(lowering.Run), host.Begin) : null;
     }
 
     public BoundIndex? Bind(DatabaseName database, TypedIndex index) =>
-        IndexBinder.Bind(database, index, LoweringOn(HostOf(database, IndexBinder.SchemaOf(index)), database));
+        IndexBinder.Bind(database, index, LoweringOn(HostOf(database, index), database));
 
-    private static RowHost HostOf(DatabaseName database, DatabaseSchema schema) =>
-        new(new DatabaseCatalog(database, System.Collections.Frozen.FrozenDictionary<TableName, TableDefinition>.Empty) { Schema = schema });
+    private static RowHost HostOf(DatabaseName database, TypedIndex index)
+    {
+        var expressions = index.Declaration.Parts.Select(part => part.Expression).Append(index.Declaration.Where).Count(RoutinePrecheck.CallsRoutine);
+        return new RowHost(CatalogOf(database, IndexBinder.SchemaOf(index)), CallBudget.OfIndexEntry(expressions), statement: null);
+    }
+
+    private static DatabaseCatalog CatalogOf(DatabaseName database, DatabaseSchema schema) =>
+        new(database, System.Collections.Frozen.FrozenDictionary<TableName, TableDefinition>.Empty) { Schema = schema };
 
     private static PgSettings SettingsIn(DatabaseName database, PgSettings settings)
     {
@@ -66,22 +76,31 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
         new PgContext(host, SettingsIn(database, OfNode), DateTimeOffset.UnixEpoch), new SqlRun(host, new SqlText(""), 0) { IsTyped = true }, [], []);
 
     /// <summary>Every write asks for expressions, but most tables have none.</summary>
-    private sealed class LazyExpressions(DatabaseName database, DatabaseSchema schema, double now) : IExpressions
+    private sealed class LazyExpressions(DatabaseName database, DatabaseSchema schema, double now, ISqlHost? statement) : IExpressions
     {
-        private IExpressions Opened => field ??= Open(database, schema, OfNode, DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now)));
+        private RowExpressions Opened => field ??= Create();
 
         public ReadOnlyMemory<byte> Compute(
             TableDeclaration table, string expression, ColumnType? type, in EncodedRecord row, Func<string, long>? next = null) =>
             Opened.Compute(table, expression, type, row, next);
+
+        private RowExpressions Create()
+        {
+            var host = new RowHost(CatalogOf(database, schema), CallBudget.OfValue(), statement);
+            return new RowExpressions(host, SettingsIn(database, OfNode), DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now)), host.Begin);
+        }
     }
 
     public ISqlSession? ImportSession(Dictionary<string, string> settings, ISqlHost host) => PushedSettings.Import(settings, OfNode, host);
 
     /// <summary>All that an expression over one row may use: the clock, chance, and the types of its database.</summary>
-    private sealed class RowHost(DatabaseCatalog catalog) : ISqlHost, ISqlNode
+    private sealed class RowHost(DatabaseCatalog catalog, CallBudget? budget, ISqlHost? statement) : ISqlHost, ISqlNode, ICallLimits
     {
         /// <summary>The writer of a database waits for each value.</summary>
         private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+
+        /// <summary>Cached formulas keep this host, and must not keep a finished statement's memory.</summary>
+        private readonly WeakReference<ISqlHost>? _statement = statement is not null && catalog.Schema.HasRoutines ? new(statement) : null;
 
         private long _began = Stopwatch.GetTimestamp();
 
@@ -101,7 +120,18 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
 
         public IEnumerable<DatabaseCatalog> Databases => [catalog];
 
-        public void Begin() => _began = Stopwatch.GetTimestamp();
+        public void Begin()
+        {
+            _began = Stopwatch.GetTimestamp();
+            budget?.Reset();
+        }
+
+        public void Step()
+        {
+            if (_statement is not null && _statement.TryGetTarget(out var running)) running.CheckDeadline();
+            if (budget is null) CheckDeadline();
+            else budget.Step(Environment.TickCount64);
+        }
 
         public double NextRandom() => Random.Shared.NextDouble();
 
@@ -109,7 +139,8 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
 
         public void CheckDeadline()
         {
-            if (Stopwatch.GetElapsedTime(_began) > Deadline)
+            if (budget is { IsInUse: true }) Step();
+            else if (Stopwatch.GetElapsedTime(_began) > Deadline)
                 throw PgError.Of("57014", "an expression of the table has taken more than ten seconds for one row");
         }
 

@@ -50,9 +50,9 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     public override DatabaseSchema Schema => View.Catalog.Schema;
 
-    public override IExpressions Expressions => field ??= PgExpressionDialect.Instance.Open(database, Schema, context.Host.Now.ToUnixTimeMilliseconds());
+    public override IExpressions Expressions => field ??= PgExpressionDialect.OpenChecks(database, Schema, context.Host);
 
-    public override IExpressions Defaults => field ??= PgExpressionDialect.Open(database, Schema, context.Settings, context.Began);
+    public override IExpressions Defaults => field ??= PgExpressionDialect.OpenDefaults(database, Schema, context);
 
     public override int MostWrites => mostWrites - context.Pending.Count;
 

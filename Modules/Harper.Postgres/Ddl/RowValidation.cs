@@ -14,6 +14,7 @@ internal sealed class RowValidation(SchemaDraft draft, RowConsequences rows, Ses
 
     public PendingSchema Run(PendingSchema changes)
     {
+        foreach (var change in rows.Changed) PrecheckNewIndexes(change.Before, change.After);
         List<ForeignKeyLink> open = [];
         foreach (var key in ForeignKeyLink.Around(draft.Schema, rows.Changed.Concat(rows.Rewritten).Select(change => change.After.Name)))
         {
@@ -50,6 +51,16 @@ internal sealed class RowValidation(SchemaDraft draft, RowConsequences rows, Ses
         before.Indexes.Where(index => index.IsUnique).SequenceEqual(after.Indexes.Where(index => index.IsUnique))
         && before.Checks.SequenceEqual(after.Checks) && before.ForeignKeys.SequenceEqual(after.ForeignKeys)
         && after.Columns.All(column => !column.IsRequired || before.Columns.Contains(column));
+
+    /// <summary>The backfill runs in the writer of every node, where it can neither fail nor be cancelled.</summary>
+    private void PrecheckNewIndexes(TableDeclaration? before, TableDeclaration after)
+    {
+        if (before is null) return;
+        var added = after.Indexes.Where(index => index.Routines is not null && !before.Indexes.Any(old => old.Name == index.Name)).ToList();
+        if (added is [] || space.Table(after.Name) is not { } table) return;
+        foreach (var (_, row) in space.All(table, new ConstraintScan()))
+            foreach (var index in added) RoutinePrecheck.OfIndex(space.Expressions, after, index, row);
+    }
 
     private ForeignKeyLink? EarlierFormOf(ForeignKeyLink key) => ForeignKeyLink.From(draft.Before, draft.OldNameOf(key.Child.Name))
         .FirstOrDefault(old => old.Parent.Name == draft.OldNameOf(key.Parent.Name) && old.Columns == key.Columns);

@@ -120,8 +120,11 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         if (name == "transaction_read_only" && value == "off" && Settings[name] == "on" && (HasQueried || _savepoints.Count > 0))
             throw PgError.Of("25001", "transaction read-write mode must be set before any query or savepoint");
         Set(settings => settings.With(name, value ?? First.Find(name) ?? ""), isLocal || isLevel);
+        if (!isLocal) _now = _now with { SessionSets = SessionSets.After(name) };
         return Settings[name];
     }
+
+    public void ResetAll() => _now = _now with { Settings = First, Lasting = First, SessionSets = SessionSets.AfterResetAll() };
 
     public void Set(Func<PgSettings, PgSettings> change, bool isLocal) =>
         _now = _now with { Settings = change(Settings), Lasting = isLocal ? _now.Lasting : change(_now.Lasting) };
@@ -129,14 +132,13 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>Its writes would not meet the same modes if they ran again.</summary>
     public void SetConstraints(DeferredChecks deferred) => (_now, _repeated) = (_now with { Pending = Pending with { Deferred = deferred } }, null);
 
-    /// <summary>The settings without those of SET LOCAL.</summary>
-    public PgSettings SessionSettings => _now.Lasting;
+    public SessionSets SessionSets => _now.SessionSets;
 
     /// <summary>Returns an action that undoes all later changes of settings.</summary>
     public Action SaveSettings()
     {
         var saved = _now;
-        return () => _now = _now with { Settings = saved.Settings, Lasting = saved.Lasting };
+        return () => _now = _now with { Settings = saved.Settings, Lasting = saved.Lasting, SessionSets = saved.SessionSets };
     }
 
     public void RefuseReadOnly()
@@ -364,5 +366,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     private sealed record State(PendingRows Pending, PgSettings Settings, PgSettings Lasting)
     {
         public PendingNotifications Notifications { get; init; } = PendingNotifications.None;
+
+        public SessionSets SessionSets { get; init; } = SessionSets.None;
     }
 }

@@ -124,6 +124,12 @@ internal sealed class NotificationFeed(IDatabaseDirectory databases, IDatabaseHa
             return;
         }
 
+        if (database.Engine.Positions.ReceivesFilteredRows)
+        {
+            Fail("this node now receives the database through a row filter");
+            return;
+        }
+
         for (var head = database.Engine.Positions.Head; ;)
         {
             // The check follows the read, because the log may be trimmed in between.

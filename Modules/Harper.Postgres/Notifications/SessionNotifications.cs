@@ -48,6 +48,8 @@ internal sealed class SessionNotifications(PgSession session) : ISessionNotifica
                 break;
             case { Tag: "LISTEN", Channel: { } channel } when !channels.Contains(channel):
                 if (!MayListen()) throw PgError.Of("42501", "permission denied for LISTEN: it needs read access to the database without row-level security");
+                if (Database?.Engine.Positions.ReceivesFilteredRows == true)
+                    throw PgError.NotServed("LISTEN on an edge node with a row filter", "notifications are not sent to it, so connect to a hub");
                 if (channels.Count >= PgLimits.Channels) throw PgError.Of("54000", $"a connection listens on at most {PgLimits.Channels} channels");
                 Change(channels.Add(channel));
                 break;

@@ -35,6 +35,12 @@ internal sealed class InlineHost(ISqlHost outer) : ISqlHost
 
     public void CheckDeadline()
     {
+        if (outer is ICallLimits limits)
+        {
+            limits.Step();
+            return;
+        }
+
         outer.CheckDeadline();
         if (Environment.TickCount64 > _deadline) throw PgError.Of("57014", $"one call of an immutable function may take {MaxSeconds} seconds");
     }

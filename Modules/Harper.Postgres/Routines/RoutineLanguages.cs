@@ -45,11 +45,15 @@ internal sealed class RoutineLanguages : IRoutineLanguages
             throw PgError.Of("54001", $"stack depth limit exceeded: calls can be nested {MaxInlineDepth} deep in this place");
         StatementState.CheckStack();
         var (declared, host) = (routine.Declaration, context.Host as InlineHost ?? new InlineHost(context.Host));
+        host.CheckDeadline();
         var inner = new PgContext(host, CallGraph.SettingsIn(declared, context.Settings), context.Began) { InlineDepth = context.InlineDepth + 1 };
         using var rows = declared.ReturnsSet ? new ResultSet(MemoryBudget.Unbounded) : null;
         var call = new RoutineCall(routine, [.. arguments], inner, CancellationToken.None) { ReturnNext = rows is null ? null : rows.Add };
         var running = Of(declared).RunAsync(call, session: null);
         var result = running.IsCompleted ? running.Result : throw new InvalidOperationException($"{declared.Name} has waited without a session.");
+
+        // The function may have caught the error of an exceeded limit.
+        host.CheckDeadline();
         return rows?.ToArray() ?? result;
     }
 }

@@ -58,7 +58,7 @@ internal sealed class RoutineRunner(PgSession session)
         var (pending, hadCallerWrites) = (_transaction.Pending, _transaction.HasUncheckedCallerWrites);
         var leavesRules = definer is not null && !caller.SuperUser;
         _transaction.HasUncheckedCallerWrites |= leavesRules && pending.Count > 0;
-        var sessionBefore = _transaction.SessionSettings;
+        var setsBefore = _transaction.SessionSets;
         var changesStack = Depth % LevelsPerStack == 0;
         try
         {
@@ -78,7 +78,7 @@ internal sealed class RoutineRunner(PgSession session)
             if (leavesRules) _transaction.Define(DefinerWrites.Exempted(pending, _transaction.Pending));
             _transaction.TriggerState = trigger;
             if (definer is not null) Become(caller, before.CurrentUser);
-            if (routine.Settings is not []) Restore(routine, before, sessionBefore);
+            if (routine.Settings is not []) Restore(routine, before, setsBefore);
             _transaction.ForbidReplay();
             if (changesStack) await Task.Yield();
         }
@@ -175,14 +175,13 @@ internal sealed class RoutineRunner(PgSession session)
         _transaction.Set(settings => settings.AsUser(user), isLocal: true);
     }
 
-    private void Restore(RoutineDeclaration routine, PgSettings before, PgSettings sessionBefore)
+    private void Restore(RoutineDeclaration routine, PgSettings before, SessionSets setsBefore)
     {
         foreach (var (name, _) in routine.Settings)
         {
             // A SET without LOCAL in the body outlasts the call.
-            var ofSession = _transaction.SessionSettings.Find(name);
-            var value = ofSession == sessionBefore.Find(name) ? before.Find(name) : ofSession;
-            _transaction.Set(settings => settings.With(name, value ?? ""), isLocal: true);
+            if (_transaction.SessionSets.HasSetSince(setsBefore, name)) continue;
+            _transaction.Set(settings => settings.With(name, before.Find(name) ?? ""), isLocal: true);
         }
     }
 

@@ -104,9 +104,6 @@ internal sealed record PgSettings(string User, string Database)
     /// <summary>The same, without assigning one. Any thread may call it.</summary>
     public Func<DateTimeOffset, long?> AssignedTransactionId { get; init; } = _ => null;
 
-    /// <summary>Returns an ID above all that this node has given to transactions.</summary>
-    public Func<long> NextTransactionId { get; init; } = () => throw PgError.NotServed("pg_snapshot_xmax in this place");
-
     /// <summary>Null outside a session.</summary>
     public SessionRandom? Seeded { get; init; }
 

@@ -18,6 +18,13 @@ internal sealed class SessionControl(PgSession session) : ISessionControl
         return activity;
     }
 
+    public async Task<TransactionSnapshot> ReadSnapshotAsync()
+    {
+        var snapshot = await _cluster.ReadSnapshotAsync(TransactionIds.Clock(), session.Cancellation).ConfigureAwait(false);
+        foreach (var node in snapshot.MissingNodes) session.Warn($"the snapshot does not cover the transactions of {node}, which has not answered");
+        return snapshot;
+    }
+
     public async Task<bool> SignalAsync(ClusterActivity activity, SessionSignal signal, long waitMilliseconds)
     {
         var audited = session.Audit.EventOf(signal.Terminates ? "pg_terminate_backend" : "pg_cancel_backend", $"pid={signal.Pid}");

@@ -19,7 +19,7 @@ internal interface ILocalSessions
 }
 
 /// <summary>Lists and signals the SQL sessions of all nodes. Nothing is exchanged until somebody asks. Safe for any thread.</summary>
-internal sealed class ClusterSessions(OtherNodes others, MembershipView view, DataAccess data)
+internal sealed partial class ClusterSessions(OtherNodes others, MembershipView view, DataAccess data)
 {
     public const string PeerOperation = "peer_sessions";
 
@@ -105,6 +105,7 @@ internal sealed class ClusterSessions(OtherNodes others, MembershipView view, Da
     /// <summary>Answers <see cref="PeerOperation"/>.</summary>
     public object AnswerPeer(OperationCall call)
     {
+        if (long.TryParse(call.Fields.Text("xmax"), out var xmax)) return OwnTransactions(xmax);
         if (call.Fields.Number("pid") is { } pid)
             return new { found = Local?.Signal(new SessionSignal((int)pid, call.Fields.Flag("terminates"), (int?)call.Fields.Number("secret"))) == true };
         return Own(call.Fields.Flag("queries") && call.Caller.Node is { } peer && QueryDisclosure.Allows(new NodeName(peer), others, data.Databases));

@@ -23,7 +23,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
 
     private const int FirstPauseMs = 2, LongestPauseMs = 200;
 
-    private WritePolicy[] _policies = [LastingRows.People, LastingRows.Rounds];
+    private WritePolicy[] _policies = [LastingRows.People, LastingRows.Rounds, new RoutinePrecheckPolicy()];
 
     /// <summary>Null: the node is part of no cluster, so no plan names another node.</summary>
     public WriteForwarding? Forwarding { get; set; }

@@ -5,6 +5,9 @@ namespace Harper.Core.Operations;
 /// <summary>The sessions and locks of one node. Only the leader has locks.</summary>
 internal sealed record NodeActivity(List<SqlSession> Sessions, List<LockStatus> Locks);
 
+/// <summary>A transaction with an ID below <paramref name="Xmax"/> is open or has ended, unless it runs on one of the missing nodes.</summary>
+internal sealed record TransactionSnapshot(long Xmax, List<long> Open, List<string> MissingNodes);
+
 /// <summary>The sessions and locks of the cluster, as far as one caller may see them.</summary>
 internal sealed class ClusterActivity
 {

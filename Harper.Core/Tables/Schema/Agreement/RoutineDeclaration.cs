@@ -30,6 +30,9 @@ internal sealed record RoutineDeclaration(string Name, string Id) : Declaration(
     /// <summary>The tables, views and types that a standard body depends on.</summary>
     public ImmutableArray<string> Relations { get; init; } = [];
 
+    /// <summary>The columns of those tables that it depends on. Null if they are unknown, so that all count.</summary>
+    public ImmutableArray<RoutineColumn>? Columns { get; init; }
+
     public RoutineVolatility Volatility { get; init; }
 
     /// <summary>It is STRICT.</summary>
@@ -84,5 +87,7 @@ internal sealed record RoutineParameter(string Name, RoutineType Type, Parameter
 
 /// <param name="Name">As in <c>pg_type</c>, or the stored name of a type, table or view of the same database.</param>
 internal sealed record RoutineType(string Name, bool IsArray = false, bool IsUserDefined = false);
+
+internal sealed record RoutineColumn(string Table, string Name);
 
 internal sealed record RoutineSetting(string Name, string Value);

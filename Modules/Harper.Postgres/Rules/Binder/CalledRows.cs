@@ -22,7 +22,7 @@ internal sealed class CalledRows
             if (routine is not null)
                 list = routine.AsRows(written);
             else if (BackendFunctions.IsOfSnapshot(one, "pg_snapshot_xip"))
-                list = BackendFunctions.OpenTransactions(one.At);
+                list = BackendFunctions.OpenTransactions(one.At, statement);
             else if (written.Definitions is not [])
                 list = JsonRecords.Lower(written, scope);
             else if (PgFunction.Named(one.Name).Any(function => function.GivesRows) && Array.ConvertAll(one.Arguments, scope.Lower) is var arguments)

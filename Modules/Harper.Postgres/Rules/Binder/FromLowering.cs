@@ -113,6 +113,8 @@ internal sealed class FromLowering(PgScope outer)
         if (!catalog.IsWithinView && _statement.Context.Trigger.Find(written.Path) is { } transition) return transition.Lower(written, _statement);
         var found = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path, written.At);
         var read = Relation(written, found, alias, where);
+        if (written.Columns is not [] && found is PgTable aliased)
+            foreach (var column in aliased.Columns.Take(written.Columns.Count)) _statement.NoteColumn(aliased, column);
         if (outer.Uses is null || found is not (PgTable or PgView)) return read;
         outer.Uses.Add(new RelationUse(written, found.Home.Database, found.StoredName, [.. found.Shape.Select(column => column.Name)]));
         return read with { Names = outer.Uses[^1].Noting(read.Names) };

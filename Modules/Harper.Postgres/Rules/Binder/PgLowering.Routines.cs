@@ -22,6 +22,14 @@ internal sealed partial class PgLowering
     /// <summary>For each output parameter of a CALL its argument, or null if that was left out.</summary>
     public PgTerm?[] OutputArguments { get; set; } = [];
 
+    /// <summary>Collects the columns that the statement itself reads or writes, if it is part of a routine's body.</summary>
+    public List<RoutineColumn>? UsedColumns { get; init; }
+
+    public void NoteColumn(PgTable table, PgColumn column)
+    {
+        if (UsedColumns is not null && !context.Catalog.IsWithinView) UsedColumns.Add(new RoutineColumn(table.StoredName, column.Name));
+    }
+
     public CallGraph GraphOf(PgRoutine routine) =>
         (_graphs ??= []).GetValueOrDefault(routine.Declared.Id) ?? (_graphs[routine.Declared.Id] = new CallGraph(routine, context.Catalog));
 

@@ -58,6 +58,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     /// <summary>The value of a column, from the stored one that has this name.</summary>
     public Typed Read(PgColumn column, string name, int at)
     {
+        statement.NoteColumn(table, column);
         var stored = new Typed(new Column(at, [Alias], name), column.Type);
         var isBare = column.IsDirect && (column.Guard is null || statement.Guards.Covers(Alias));
         var collation = Collation.Implicit(table.Definition.Declaration?.Find(column.Name)?.Collation);

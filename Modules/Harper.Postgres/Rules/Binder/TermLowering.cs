@@ -53,7 +53,7 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Operator { Sign: "row" } row => Operator(term.At, row.Sign, [.. row.Sides.SelectMany(FieldsOf)]),
         PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
         PgTerm.Function { Name: DomainConstraints.Function } call when scope.Clause == RowExpressions.Clause => DomainConstraints.Lower(call, scope),
-        PgTerm.Function call when BackendFunctions.IsOfSnapshot(call, "pg_snapshot_xmax") => _statement.Apply(term.At, PgUtilityFunctions.NextTransactionId),
+        PgTerm.Function call when BackendFunctions.IsOfSnapshot(call, "pg_snapshot_xmax") => BackendFunctions.SnapshotXmax(term.At),
         PgTerm.Function call when RoutineLowering.Find(call, scope) is { } routine => routine.AsValue(),
         PgTerm.Function call when SequenceFunctions.Has(call.Name) => new SequenceFunctions(scope).Lower(call),
         PgTerm.Function call when WordLowering.Takes(call) => new WordLowering(scope).Lower(call),

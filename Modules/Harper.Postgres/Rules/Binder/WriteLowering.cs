@@ -286,6 +286,7 @@ internal sealed class WriteLowering
             : throw PgError.Of("42703", $"column \"{name}\" of relation \"{Table.Name}\" does not exist{remedy}"));
         if (columns.Find(column => column.IsGenerated) is { } own)
             throw PgError.Of("428C9", $"column \"{own.Name}\" gets its values from the node: leave it out");
+        foreach (var target in columns) _statement.NoteColumn(Table, target);
         return columns.Distinct().Count() == columns.Count ? columns : throw PgError.Of(count == 0 ? "42601" : "42701", "a column is specified more than once");
     }
 

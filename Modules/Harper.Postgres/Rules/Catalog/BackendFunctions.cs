@@ -37,18 +37,34 @@ internal static class BackendFunctions
         call.Name == name && call.Arguments is [PgTerm.Function { Name: "pg_current_snapshot", Arguments: [] }];
 
     /// <summary>The rows of <c>pg_snapshot_xip</c>, as a list.</summary>
-    public static Typed OpenTransactions(int at)
+    public static Typed OpenTransactions(int at, PgLowering statement) =>
+        OfSnapshot(at, SubQueryKind.List, context => OpenTransactionsAsync(context, readsTables: statement.Uses.Count > 0));
+
+    public static Typed SnapshotXmax(int at) => OfSnapshot(at, SubQueryKind.Value, XmaxAsync);
+
+    private static Typed OfSnapshot(int at, SubQueryKind kind, Func<PgContext, IAsyncEnumerable<object?[]>> read)
     {
-        var rows = new Provided(scope => new MadeRows([MadeRows.Ordinal], 1, () => OpenTransactionsAsync(PgContext.Of(scope.Run))));
-        return new Typed(new SubQuery(QueryParser.AllOf(at, rows), SubQueryKind.List).Of(at), PgType.Int8);
+        var rows = new Provided(scope => new MadeRows([MadeRows.Ordinal], 1, () => read(PgContext.Of(scope.Run))));
+        return new Typed(new SubQuery(QueryParser.AllOf(at, rows), kind).Of(at), PgType.Int8);
     }
 
-    private static async IAsyncEnumerable<object?[]> OpenTransactionsAsync(PgContext context)
+    private static Task<TransactionSnapshot> SnapshotAsync(PgContext context) => context.Settings.ReadsOneMoment
+        ? throw PgError.NotServed("pg_current_snapshot at REPEATABLE READ or SERIALIZABLE", "use READ COMMITTED") : context.Transactions;
+
+    private static async IAsyncEnumerable<object?[]> XmaxAsync(PgContext context)
     {
-        var activity = await context.Activity.ConfigureAwait(false);
-        if (activity.Warnings is [var missing, ..]) throw PgError.Of("57P03", $"the open transactions are not known: {missing}");
-        var others = activity.Sessions.Where(session => session.Pid != context.Settings.ProcessId);
-        foreach (var id in others.Select(session => session.TransactionId).OfType<long>().Order()) yield return [PgValue.Whole(id, PgType.Int8)];
+        var snapshot = await SnapshotAsync(context).ConfigureAwait(false);
+        yield return [PgValue.Whole(snapshot.Xmax, PgType.Int8)];
+    }
+
+    private static async IAsyncEnumerable<object?[]> OpenTransactionsAsync(PgContext context, bool readsTables)
+    {
+        // The list is newer than the statement's rows, so a transaction could be absent from both.
+        if (readsTables) throw PgError.NotServed("pg_snapshot_xip in a statement that reads a table", "read the table in a later statement");
+        var snapshot = await SnapshotAsync(context).ConfigureAwait(false);
+        if (snapshot.MissingNodes is [var node, ..]) throw PgError.Of("57P03", $"the open transactions are not known: {node} has not answered");
+        var own = context.Settings.AssignedTransactionId(context.Began);
+        foreach (var id in snapshot.Open.Where(id => id != own)) yield return [PgValue.Whole(id, PgType.Int8)];
     }
 
     private static async ValueTask<object?[]> CallAsync(string name, object?[] arguments, PgContext context)

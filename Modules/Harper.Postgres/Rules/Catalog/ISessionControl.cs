@@ -7,6 +7,8 @@ internal interface ISessionControl
 {
     Task<ClusterActivity> ReadAsync();
 
+    Task<TransactionSnapshot> ReadSnapshotAsync();
+
     /// <param name="waitMilliseconds">How long to wait for the session to end; 0: not at all.</param>
     /// <returns>False: there is no such session, or it has not ended in time.</returns>
     Task<bool> SignalAsync(ClusterActivity activity, SessionSignal signal, long waitMilliseconds);

@@ -96,6 +96,8 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         draft.Put(name, column with { Default = Retyped(before, column) });
         if (ViewEdits.Readers(draft.Schema, name, before.Name).Any())
             throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used by a view or rule");
+        if (BodyColumns.Users(draft.Schema, name, before.Name).Any())
+            throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used by a function or procedure");
         if (column.Identity != IdentityKind.None) _sequences.Change(column.Sequence!, new PgSequenceOptions { Type = Terms.TypeOf(column) });
         var changesExpressions = column.Collation != before.Collation && Table.Expressions.Any(expression => expression.Columns.Contains(column.Name));
         if (changesExpressions || !(column.Type.KeepsValuesOf(before.Type) && IsItself(value, column)))

@@ -119,6 +119,7 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
 
         Triggers(dropped, table, TriggerEdits.Naming(draft.Table(table), column));
         Views(dropped, ViewEdits.Readers(Schema, table, column));
+        Routines(dropped, BodyColumns.Users(Schema, table, column));
         Defaults(dropped, Schema.SequencesOwnedBy(table).Where(sequence => sequence.Owner!.Column == column), (user, own) => (user, own) == (table, column));
         draft.Schema = Schema.DropColumn(table, column);
     }

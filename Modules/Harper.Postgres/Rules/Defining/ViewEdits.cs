@@ -94,7 +94,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
     /// <summary><c>FROM orders</c> becomes <c>FROM (SELECT id, total AS price FROM orders) AS orders</c>, so no other name in the view changes.</summary>
     public void FollowColumn(string relation, string old, string to)
     {
-        StandardBodies.RefuseRename(draft.Schema, relation);
+        BodyColumns.CheckRename(draft.Schema, relation, old, to);
         foreach (var view in Readers(draft.Schema, relation).Where(view => Readers(draft.Schema, relation, old).Contains(view) || MayMeet(view, to)))
         {
             var uses = UsesOf(view, relation);
@@ -110,6 +110,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
     /// <summary>A star keeps the columns that it had, and a name does not become ambiguous.</summary>
     public void FollowNewColumn(string relation, string column)
     {
+        BodyColumns.CheckNewName(draft.Schema, relation, column);
         foreach (var view in Readers(draft.Schema, relation).Where(view => MayMeet(view, column)))
         {
             var uses = UsesOf(view, relation);

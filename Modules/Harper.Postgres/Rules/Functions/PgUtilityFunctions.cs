@@ -7,9 +7,6 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Functions that belong to no larger category.</summary>
 internal static class PgUtilityFunctions
 {
-    /// <summary>The binder calls this for <c>pg_snapshot_xmax(pg_current_snapshot())</c>, because a snapshot is not a value here.</summary>
-    public const string NextTransactionId = "next_transaction_id";
-
     public static IEnumerable<PgFunction> All =>
     [
         Strict("setseed", "float8 > void", SetSeed) with { Volatility = Volatility.Volatile, IsLocal = true },
@@ -21,8 +18,6 @@ internal static class PgUtilityFunctions
 
     private static IEnumerable<PgFunction> OfSession =>
     [
-        Strict(NextTransactionId, "> int8", a => a.Context.Settings.NextTransactionId()),
-
         // Schema tools write textin(regclassout(x)) for x::text.
         Strict("textin", "text > text", a => a[0]),
         .. ((string[])["regclass", "regtype", "regproc"]).Select(type => Strict(type + "out", $"{type} > text", a => a.Shown(0))),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Harper.Core.Operations;
 using Harper.Core.Postgres;
@@ -21,26 +22,29 @@ internal sealed class SqlBody(RoutineDeclaration routine) : IVariableResolver
         [.. routine.Types.Where((_, index) => routine.Declaration.Parameters[index].IsInput).Select(type => type.Base)];
 
     /// <summary>Binds the statements as far as that is possible before a call, and checks the result of the last one.</summary>
-    public static void Check(PgRoutine routine, PgContext context, BoundConstants? constants = null)
+    /// <returns>The columns that the statements use, or null if not all of them could be bound.</returns>
+    public static ImmutableArray<RoutineColumn>? Check(PgRoutine routine, PgContext context, BoundConstants? constants = null)
     {
         var (declared, catalog, statements) = (routine.Declared, context.Catalog, StatementsOf(routine.Declared));
         var isRecursive = statements.SelectMany(one => one.Calls).Any(call => call.Path?[^1].Value == routine.Name);
-        if (declared.Parameters.Any(parameter => parameter.Type.IsPolymorphic()) || (isRecursive && !declared.HasStandardBody)) return;
+        if (declared.Parameters.Any(parameter => parameter.Type.IsPolymorphic()) || (isRecursive && !declared.HasStandardBody)) return null;
         var bound = RoutineTypes.Bind(routine.Home.Database, declared, type => routine.TypeOf(type, catalog));
         PgField[]? columns = null;
+        List<RoutineColumn> used = [];
         foreach (var statement in statements)
         {
             // The types of other tables depend on their rows.
             if (statement is PgStatement.Show or PgStatement.Explain
                 || ViewLowering.RelationsOf(statement, catalog).Exists(one => one.Relation is PgTable { Definition.Declaration: null }))
-                return;
+                return null;
             var run = new SqlRun(context.Host, new SqlText(declared.Body), 0) { IsTyped = true, Session = context };
-            var lowering = new PgLowering(context, run, InputTypesOf(bound), values: null) { OnlySets = PgLowering.SetsAlone(statement) };
+            var lowering = new PgLowering(context, run, InputTypesOf(bound), values: null) { OnlySets = PgLowering.SetsAlone(statement), UsedColumns = used };
             columns = statement is PgStatement.Read or PgStatement.Write
                 ? lowering.Collecting(constants, () => new BoundStatement(statement, lowering, placeholders: null).Columns) : null;
         }
 
         if (bound.Result != PgType.Void && bound.Result != PgType.Record) _ = ResultOf(bound, columns, context);
+        return [.. used.Distinct()];
     }
 
     /// <summary>Returns the conversion from a row of the last statement to the routine's result.</summary>

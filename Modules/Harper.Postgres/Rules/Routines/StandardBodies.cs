@@ -12,8 +12,8 @@ internal static class StandardBodies
         var (catalog, constants, statements) = (draft.Catalog, new BoundConstants(draft.Lowering.Context), SqlBody.StatementsOf(routine));
         if (!statements.TrueForAll(one => one is PgStatement.Read { IsCall: false } or PgStatement.Write))
             throw PgError.NotServed("a utility statement in an unquoted function body");
-        SqlBody.Check(RoutineLookup.Of(catalog, draft.Database, routine), draft.Lowering.Context, constants);
-        routine = routine with { Body = constants.WrittenInto(routine.Body) };
+        var columns = SqlBody.Check(RoutineLookup.Of(catalog, draft.Database, routine), draft.Lowering.Context, constants);
+        routine = routine with { Body = constants.WrittenInto(routine.Body), Columns = columns };
         var (text, paths) = (new StoredText(routine.Body), RelationPaths(routine));
         var relations = paths.Select(catalog.Find).OfType<PgRelation>().Where(one => one is not CatalogTable).ToList();
         if (relations.Exists(one => one.Home.Database != draft.Database)) throw SchemaDraft.TwoDatabases();

@@ -1,0 +1,41 @@
+using Harper.Actors.Databases;
+using Harper.Core.Constraints;
+using Harper.Core.Operations.Writes;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Writing;
+
+/// <summary>Runs <see cref="RoutinePrecheck"/> within the client's own request, for the APIs that have no SQL session to do that.</summary>
+internal sealed class RoutinePrecheckPolicy : WritePolicy
+{
+    public override bool Concerns(IDatabaseHandle database, WriteList writes)
+    {
+        var schema = database.Engine.Catalog.Schema;
+        if (!schema.HasRoutines) return false;
+        for (var index = 0; index < writes.Count; index++)
+            if (TableToCheck(schema, writes[index]) is not null) return true;
+        return false;
+    }
+
+    public override async ValueTask<WritePlan?> PlanAsync(PendingWrite write)
+    {
+        // The caller may be continuing on the writer's thread.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var (engine, now) = (write.Database.Engine, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var schema = engine.Catalog.Schema;
+        if (engine.Dialect?.Open(write.Database.Name, schema, now) is not { } expressions) return null;
+        for (var index = 0; index < write.Writes.Count; index++)
+        {
+            write.Cancellation.ThrowIfCancellationRequested();
+            if (TableToCheck(schema, write.Writes[index]) is { } table) RoutinePrecheck.OfWrite(expressions, table, write.Writes[index].Value);
+        }
+
+        return null;
+    }
+
+    private static TableDeclaration? TableToCheck(DatabaseSchema schema, in LocalWrite write) =>
+        write is { Source: WriteSource.Client, Mode: not (WriteMode.Delete or WriteMode.Publish) }
+        && schema.Table(write.Table.Value) is { } table && table.Expressions.Any(RoutinePrecheck.CallsRoutine) ? table : null;
+}
