@@ -90,6 +90,9 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
                 // A commit may wait for the holders of a spread table, or for the cluster, and a later one would pass it.
                 if (!first.Database.Engine.Catalog.Policy.Allows(TableFeature.OverlappingCommits)
                     || (!first.Definition.Allows(TableFeature.OfflineWrite) && !open.HasMessages)) return false;
+
+                // The functions in a table's checks and indexes run on another thread before the write is queued.
+                if (!open.HasMessages && first.Database.Engine.Catalog.Schema.HasRoutines) return false;
                 Commit();
             }
             Write(Open, table, key, packet);
