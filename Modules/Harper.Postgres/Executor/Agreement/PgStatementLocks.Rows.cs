@@ -52,13 +52,15 @@ internal sealed partial class PgStatementLocks
         // busy queue would only meet the next such row.
         async Task<List<object?[]>> TakeFreeAsync(List<object?[]> candidates)
         {
+            // An update does not conflict with FOR KEY SHARE, so a changed row may have been free all along.
+            var mayPass = most <= 1 && _transaction.Isolation is null && locking.Tables.All(each => each.Mode != LockMode.ForKeyShare);
             for (var isRepeated = false; candidates is not []; isRepeated = true)
             {
                 var isTaken = await _locks.TakeFreeAsync(first.Database, [.. candidates.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation)
                     .ConfigureAwait(false);
                 List<object?[]> taken = [.. candidates.Where((_, place) => isTaken[place])];
                 if (taken is [] && isRepeated) break;
-                if (most > 1 || candidates.Count == 1 || _transaction.Isolation is not null || !HasChangedRows(taken.SelectMany(LocksOf))) return taken;
+                if (!mayPass || candidates.Count == 1 || !HasChangedRows(taken.SelectMany(LocksOf))) return taken;
                 _locks.ReleaseTo(depth);
                 candidates = [.. candidates.Except(taken).Where(row => !HasChangedRows(LocksOf(row)))];
             }
