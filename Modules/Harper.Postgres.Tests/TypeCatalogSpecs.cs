@@ -42,6 +42,17 @@ public sealed class TypeCatalogSpecs
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_real_should_keep_a_negative_zero_once_all_members_are_upgraded(bool areUpgraded)
+    {
+        var settings = new PgSettings("admin", "data") { AllKnowExtendedSchemas = () => areUpgraded };
+        var context = new PgContext(host: null, settings, DateTimeOffset.UnixEpoch);
+        var column = new PgStoredValues(PgType.Float4.Column!, PgType.Float4);
+        Assert.Equal(areUpgraded, double.IsNegative((double)column.Write(double.NegativeZero, context)!));
+    }
+
+    [Theory]
     [InlineData("+ int4 int4 int4", "Immutable")]
     [InlineData("->> jsonb text text", "Immutable")]
     [InlineData("cast text int4", "Immutable")]

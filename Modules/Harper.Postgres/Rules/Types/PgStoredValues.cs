@@ -32,10 +32,15 @@ internal sealed class PgStoredValues(ColumnType column, PgType type)
         return read;
     }
 
-    /// <summary>The same for a session. Release 0.3.0 would compute wrong unique keys for nested lists.</summary>
-    public object? Write(object value, PgContext context) => value is PgMatrix && !context.Settings.AllKnowExtendedSchemas()
-        ? throw PgError.NotServed("storing a multidimensional array while a member may run a release before 0.4.0", "upgrade and connect all nodes")
-        : Write(value);
+    /// <summary>The same for a session. Release 0.3.0 would compute wrong unique keys for nested lists, and read a negative zero of a real as 0.</summary>
+    public object? Write(object value, PgContext context)
+    {
+        if (value is PgMatrix && !context.Settings.AllKnowExtendedSchemas())
+            throw PgError.NotServed("storing a multidimensional array while a member may run a release before 0.4.0", "upgrade and connect all nodes");
+        var stored = Write(value);
+        var dropsSign = column.Family == TypeFamily.Real && (stored is 0d or object?[]) && !context.Settings.AllKnowExtendedSchemas();
+        return dropsSign ? WithoutNegativeZero(stored) : stored;
+    }
 
     /// <summary>Rounds a value to the sizes of the column, or refuses it, and gives what is stored.</summary>
     public object? Write(object value) => value switch
@@ -53,6 +58,13 @@ internal sealed class PgStoredValues(ColumnType column, PgType type)
         if (value is double number && number == 0 && double.IsNegative(number) && _element.Form != PgForm.Float) value = 0d;
         return _codec.ToStored(value, _single);
     }
+
+    private static object? WithoutNegativeZero(object? stored) => stored switch
+    {
+        0d => 0d,
+        object?[] items => Array.ConvertAll(items, WithoutNegativeZero),
+        _ => stored,
+    };
 
     private object? WriteOne(object value) => PgNonFinite.Of(value) is null ? Spelled(Fitted(value)!) : throw PgNonFinite.NotStored();
 
