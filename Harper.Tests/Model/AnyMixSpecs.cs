@@ -105,6 +105,14 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         new WriteKin('a', Via.Rest, Family.Children, new Kin(2, null), IsDeleted: true), new DeleteUnderTrigger('a', Via.Operations, 2),
     ]));
 
+    [Fact]
+    [Slow]
+    public async Task Functions_and_notifications_should_keep_the_laws() => Assert.Null(await searcher.SearchAsync(
+    [
+        new CallAndNotify('a', 'b', Parent: 1, Code: 3), new CallAndNotify('b', 'a', Parent: 2, Code: 3),
+        new WriteKin('a', Via.Rest, Family.Parents, new Kin(1, null), IsDeleted: true), new CallAndNotify('b', 'a', Parent: 3, Code: 3),
+    ]));
+
     /// <summary>A history that cannot be run fails a soak too, but the hours after it are not given up.</summary>
     private async Task<string?> SearchInSoakAsync(List<Step> history)
     {

@@ -48,6 +48,9 @@ internal enum Law
     /// <summary>A write fires each trigger once for each row, or is refused.</summary>
     TriggersFireOnce,
 
+    /// <summary>A notification arrives once if its transaction commits, after that transaction's rows, and otherwise never.</summary>
+    NotificationsFollowCommits,
+
     /// <summary>A restore from the bucket has the writes of all nodes up to its moment, and no others.</summary>
     MomentsComeBack,
 
