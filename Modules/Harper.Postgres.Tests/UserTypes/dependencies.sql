@@ -41,3 +41,25 @@ TABLE pairs
 CREATE FUNCTION items() RETURNS SETOF record LANGUAGE sql AS $$ SELECT 1, 'one'::text $$
 SELECT * FROM items() AS t (n numeric(4, 2), s text)
 SELECT * FROM items() AS t (n int, s varchar(2))
+-- Populating a domain over a composite type checks the domain.
+CREATE TYPE bounds AS (low int, high int); CREATE DOMAIN rising AS bounds CHECK ((VALUE).low < (VALUE).high)
+SELECT json_populate_record((3, 7)::rising, '{"high": 9}'), pg_typeof(jsonb_populate_record(NULL::rising, '{}'))::text
+SELECT json_populate_record((3, 7)::rising, '{"high": 2}')
+SELECT * FROM jsonb_populate_record(NULL::rising, '{"low": 5, "high": 2}')
+SELECT * FROM json_populate_recordset((3, 7)::rising, '[{"low": 5}, {"high": 4}]')
+SELECT jsonb_populate_recordset((3, 7)::rising, '[{"low": 5}, {"high": 4}]')
+SELECT * FROM json_populate_recordset((3, 7)::rising, NULL)
+SELECT * FROM json_populate_recordset((3, 7)::rising, '[{"low": 5}, {"low": 8}]')
+SELECT count(*) FROM jsonb_populate_recordset((3, 7)::rising, '[{"low": 8}]')
+-- A BEFORE trigger changes a row that the statement has yet to visit.
+CREATE TABLE chain (id int PRIMARY KEY, hits int); INSERT INTO chain VALUES (1, 0), (2, 0)
+CREATE FUNCTION hit_next() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE chain SET hits = hits + 1 WHERE id = OLD.id + 1; RETURN coalesce(NEW, OLD); END $$
+CREATE TRIGGER hit_next BEFORE UPDATE OR DELETE ON chain FOR EACH ROW EXECUTE FUNCTION hit_next()
+DELETE FROM chain
+UPDATE chain SET hits = 5
+SELECT * FROM chain ORDER BY id
+-- What PostgreSQL has is unsupported rather than undefined.
+!SELECT boolne(true, false)
+!SELECT array_fill(1, ARRAY[2], ARRAY[5])
+!SELECT jsonb_set_lax('{}', '{k}', NULL, null_value_treatment => 'delete_key')
+!CREATE FUNCTION of_range(anycompatiblerange) RETURNS int LANGUAGE sql AS 'SELECT 1'

@@ -38,3 +38,5 @@ DELETE FROM parent
 UPDATE parent SET k = 0
 SELECT * FROM parent, child
 !SELECT var_pop('inf'::float8)
+!SELECT sum(x) FROM unnest('{2,inf}'::float8[]) x
+!SELECT avg(x) FROM unnest('{-inf,-inf}'::float8[]) x

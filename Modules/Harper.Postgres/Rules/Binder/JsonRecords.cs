@@ -11,6 +11,16 @@ internal static class JsonRecords
         PgFunction.Lax($"{json}_populate_recordset", $"T {json} > T", PopulatedSet) with { GivesRows = true },
     ]);
 
+    public static bool Populates(string name) => name.Contains("_populate_record", StringComparison.Ordinal);
+
+    /// <summary>A function sees only base types, so the domain of its first argument is applied to what it returns.</summary>
+    public static Typed AsDomain(PgLowering statement, Typed populated, PgType domain, bool isSet)
+    {
+        if (!isSet) return DomainValues.Cast(statement, populated, domain, CastPlace.Assignment);
+        return statement.Map("domain rows", populated, domain,
+            (rows, context) => Array.ConvertAll((object?[])rows, row => DomainValues.Checked(row, domain, context)));
+    }
+
     /// <summary>Returns the list of rows.</summary>
     public static Typed Lower(PgFrom.Function written, PgScope scope)
     {

@@ -258,6 +258,8 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
             throw PlTriggerVariables.LowerBoundLost("building an array from");
         var function = PgFunctionCatalog.Find(new(name, choice.Types, choice.Result), choice)!;
         var result = Call(at, function, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type))]);
+        if (arguments is [{ Domain: { } domain }, _] && JsonRecords.Populates(name))
+            return JsonRecords.AsDomain(this, result, domain, choice.Function.GivesRows);
         return choice.Function.Native is { } native && result.Value is Call call
             ? result with { Value = call with { Name = native, Function = null } } : result;
     }

@@ -12,6 +12,7 @@ internal static class PostgresFunctionNames
     private static readonly FrozenSet<string> Names = (
         "abbrev abs aclcontains acldefault aclexplode aclinsert aclremove acos acosd acosh age amvalidate area armor ascii asin asind asinh atan "
         + "atan2 atan2d atand atanh avg bit bit_and bit_count bit_length bit_or bit_xor bool bool_and bool_or bound_box box bpchar "
+        + "booland_statefunc booleq boolge boolgt boolle boollt boolne boolor_statefunc interval_hash tsvectorin tsvectorout "
         + "brin_desummarize_range brin_summarize_new_values brin_summarize_range broadcast btequalimage btrim btvarstrequalimage cardinality cash_words "
         + "cbrt ceil ceiling center char char_length character_length chr cidr circle clock_timestamp col_description concat concat_ws convert "
         + "convert_from convert_to corr cos cosd cosh cot cotd count covar_pop covar_samp crypt cume_dist current_database current_query current_schema "

@@ -39,6 +39,8 @@ internal sealed class RoutineLowering(PgTerm.Function call, PgScope scope, Overl
             [{ Routine: null }] => null,
             [] when !call.IsProcedure && RoutineLookup.IsBuiltIn(call.Name) => isPlain ? null
                 : throw PgError.NotServed(call.IsVariadic ? "VARIADIC" : "a named argument", $"pass those of {call.Name} one by one, in order", call.At),
+            [] when !call.IsProcedure && routines is [] && PostgresFunctionNames.Has(call.Name) =>
+                throw PgError.NotServed($"the function {call.Name}", at: call.At),
             [] => throw Error("42883", $"{kind} ", "does not exist"),
             [var only] when only.Routine!.Declared.IsProcedure != call.IsProcedure =>
                 throw Error("42809", "", call.IsProcedure ? "is not a procedure" : "is a procedure"),
