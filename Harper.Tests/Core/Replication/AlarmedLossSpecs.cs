@@ -1,5 +1,5 @@
-using Harper.Tests.V5;
 using Harper.Tests.Support;
+using Harper.Tests.V5;
 using Xunit;
 
 namespace Harper.Tests.Core.Replication;
