@@ -44,7 +44,7 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     public Action? OnBufferExceeded { get; set; }
 
     /// <summary>Set for a pass over many rows, in which cursors replace the lookups by key.</summary>
-    public Func<TableDefinition, NearbyRecords>? ReaderOf { get; set; }
+    public Func<TableDefinition, NearbyRecords?>? ReaderOf { get; set; }
 
     public override DatabaseName Database => database;
 
@@ -178,7 +178,7 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     private VisibleRecord? ReadStored(TableDefinition table, RecordKey key)
     {
-        if (ReaderOf is not null && table is { IsAgreed: true, Declaration.Intents: null }) return ReaderOf(table).Read(key);
+        if (ReaderOf?.Invoke(table) is { } reader) return reader.Read(key);
         return View.TryRead(table, key, out var stored) ? stored : null;
     }
 

@@ -65,7 +65,7 @@ internal sealed class LatestRows : IDisposable
     }
 
     /// <summary>Lets constraints read with cursors too. A pass over many rows mostly visits them in key order.</summary>
-    public void BeginPass() => Constraints.Rows.ReaderOf = ReaderOf;
+    public void BeginPass() => Constraints.Rows.ReaderOf = table => table is { IsAgreed: true, Declaration.Intents: null } ? ReaderOf(table) : null;
 
     /// <summary>An intent is a complete row, and cannot refer to a text that is stored beside the old one.</summary>
     public EncodedRecord WithTexts(EncodedRecord row) => _view.HasBlobs ? BlobValue.WithTexts(row, _view.ReadContent) : row;
