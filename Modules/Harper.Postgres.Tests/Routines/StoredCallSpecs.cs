@@ -69,6 +69,18 @@ public sealed class StoredCallSpecs(Kennel kennel) : IClassFixture<Kennel>
             await FailAsync(probe, $"ALTER TABLE box {change}", "0A000", "function");
     }
 
+    [Theory]
+    [InlineData("star", "SELECT count(*) FROM (SELECT DISTINCT * FROM star) x", true)]
+    [InlineData("dotted", "SELECT count(*) FROM (SELECT DISTINCT dotted.* FROM dotted) x", true)]
+    [InlineData("product", "SELECT count(*) * 2 FROM product", false)]
+    public async Task A_new_column_should_not_widen_a_star_in_an_unquoted_body(string table, string query, bool isRefused)
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        await RunAsync(probe, $"CREATE TABLE {table} (a int); CREATE FUNCTION of_{table}() RETURNS bigint RETURN ({query})");
+        if (isRefused) await FailAsync(probe, $"ALTER TABLE {table} ADD b int", "0A000", "function");
+        else await RunAsync(probe, $"ALTER TABLE {table} ADD b int");
+    }
+
     private static async Task RunAsync(PgProbe probe, string sql) =>
         Assert.False((await probe.AskAsync(sql)).Contains("error "), $"{sql}: {probe.Complaint}");
 
