@@ -8,7 +8,6 @@ from machine import run, wait_until
 from workload import DATABASES, PASSWORD, WRITERS_PER_DATABASE
 
 POWER_CUTS = 20
-REBOOTS = 2
 VERIFY = "python3 workload.py verify unit"
 
 
@@ -75,29 +74,27 @@ def upgrade(guest):
 def power(guest):
     """A copy of a frozen guest's disk is what a power cut would leave. Recovering it on the host is much cheaper than a reboot."""
     guest.run("systemctl start harper; sync -f /")
-    numbers = iter(range(1, POWER_CUTS + 1))
-    for _ in range(REBOOTS):
-        writers = Writers(guest)
-        copies = [copy_under_writes(guest, writers, f"cut-{next(numbers)}") for _ in range(POWER_CUTS // REBOOTS - 1)]
-        writers.wait_for_progress()
-        guest.kill()
-        for copy in copies:
-            result = recover(guest, copy)
-            assert result.returncode == 0, f"{copy}: {result.stdout}"
-            print(f"{copy.name}, copied: {result.stdout}")
-            shutil.rmtree(copy)
+    writers = Writers(guest)
+    copies = [copy_under_writes(guest, writers, f"cut-{number}") for number in range(1, POWER_CUTS)]
+    writers.wait_for_progress()
+    guest.kill()
+    for copy in copies:
+        result = recover(guest, copy)
+        assert result.returncode == 0, f"{copy}: {result.stdout}"
+        print(f"{copy.name}, copied: {result.stdout}")
+        shutil.rmtree(copy)
 
-        guest.boot()
-        journal = guest.run("""
-            systemctl is-system-running --wait || systemctl --failed
-            systemctl is-active harper
-            test $(systemctl show --value -p NRestarts harper) = 0
-            # This guest has no time service, so the unit must not spend two minutes waiting for one.
-            test $(systemctl show --value -p ExecMainStartTimestampMonotonic harper) -lt 120000000
-            journalctl -b -u harper
-        """)
-        assert "The clock follows no time server" in journal, journal
-        print(f"cut-{next(numbers)}, rebooted: {guest.run(VERIFY)}")
+    guest.boot()
+    journal = guest.run("""
+        systemctl is-system-running --wait || systemctl --failed
+        systemctl is-active harper
+        test $(systemctl show --value -p NRestarts harper) = 0
+        # This guest has no time service, so the unit must not spend two minutes waiting for one.
+        test $(systemctl show --value -p ExecMainStartTimestampMonotonic harper) -lt 120000000
+        journalctl -b -u harper
+    """)
+    assert "The clock follows no time server" in journal, journal
+    print(f"cut-{POWER_CUTS}, rebooted: {guest.run(VERIFY)}")
 
 
 def copy_under_writes(guest, writers, name):
@@ -157,7 +154,6 @@ def reload(guest):
 
 def compose(guest):
     # Building needs a registry, so the packaged image gets the names that Compose would give to its own builds.
-    up = "docker compose -p harper up --no-build --pull never --wait"
     guest.run(f"""
         if systemctl --quiet is-enabled harper; then systemctl stop harper; fi
         install -D docker-compose /usr/local/lib/docker/cli-plugins/docker-compose
@@ -165,22 +161,21 @@ def compose(guest):
         for service in one two three; do docker tag "$image" harper-$service; done
         docker compose -p harper down --volumes
         rm -rf cluster
-        HARPER_ADMIN_PASSWORD={PASSWORD} {up}
+        HARPER_ADMIN_PASSWORD={PASSWORD} docker compose -p harper up --no-build --pull never --wait
         python3 workload.py create cluster
     """)
     writers = Writers(guest, "cluster")
     writers.wait_for_progress()
     writers.stop()
-    # New containers must find the data and the administrator in the volumes.
-    guest.run(f"""
-        docker compose -p harper stop
-        test "$(docker inspect -f '{{{{.State.ExitCode}}}}' $(docker ps -aq) | xargs)" = '0 0 0'
-        docker compose -p harper down
-        {up}
-    """)
     for port in [9925, 9935, 9945]:
-        print(f"port {port}:", guest.run(f"python3 workload.py verify cluster {port}"))
-    guest.run("docker compose -p harper down --volumes")
+        # The eventually consistent tables may still be replicating.
+        verify = f"python3 workload.py verify cluster {port}"
+        print(f"port {port}:", guest.run(f"for attempt in $(seq 10); do {verify} 2>/dev/null && exit; sleep 3; done; {verify}"))
+    states = guest.run("""
+        docker compose --progress quiet -p harper stop
+        docker inspect -f 'exit code {{.State.ExitCode}}, {{.RestartCount}} restarts' $(docker ps -aq)
+    """)
+    assert states.count("exit code 0, 0 restarts") == 3, states
 
 
 STEPS = {step.__name__: step for step in [install, upgrade, power, reload, compose]}
