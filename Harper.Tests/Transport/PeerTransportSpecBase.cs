@@ -144,9 +144,12 @@ public abstract class PeerTransportSpecBase : IAsyncLifetime
         {
             for (; sent < 4000; sent++) await accepted.SendAsync(new byte[16 * 1024], Cancellation);
         }, Cancellation);
-        await Wait.UntilAsync(() => accepted.Traffic.BytesWaiting >= 900_000, "the send queue was full");
+
+        // The queue can empty again while the kernel's buffers have room, so it is read only once.
+        long waiting = 0;
+        await Wait.UntilAsync(() => (waiting = accepted.Traffic.BytesWaiting) >= 900_000, "the send queue was full");
         Assert.False(sending.IsCompleted);
-        Assert.InRange(accepted.Traffic.BytesWaiting, 900_000, 1_100_000);
+        Assert.InRange(waiting, 900_000, 1_100_000);
         for (var i = 0; i < 4000; i++) Assert.Equal(16 * 1024, (await NextAsync(dialled)).Length);
         await sending.WaitAsync(Soon, Cancellation);
     }
