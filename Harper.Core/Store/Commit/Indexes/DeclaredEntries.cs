@@ -30,7 +30,7 @@ internal sealed class DeclaredEntries(IComputedValues? computed, Func<IExpressio
     private Dictionary<(int Table, int Index), TypedEntries>? _typed;
 
     /// <summary>Only the entries of a <see cref="TypedIndex"/> need it.</summary>
-    public Func<TypedIndex, IIndexKeyWriter?>? OpenIndex { get; init; }
+    public Func<TypedIndex, byte[], TypedEntries>? OpenTyped { get; init; }
 
     public void Add(TableState table, DeclaredIndex index, RecordKey key, Row? stored, Row? current, IndexWriting entries)
     {
@@ -48,9 +48,20 @@ internal sealed class DeclaredEntries(IComputedValues? computed, Func<IExpressio
 
         Write(_before, table, index, key, stored);
         Write(_after, table, index, key, current);
-        if (_before.Written.SequenceEqual(_after.Written)) return;
-        if (_before.Length > 0) entries.Add(_before.Written, isDelete: true);
+        var isUnchanged = _before.Written.SequenceEqual(_after.Written);
+
+        // An expression that times out now may have had a digest before. Lookups tolerate a stale entry, but not a missing one.
+        if (isUnchanged && !(RowLookup.IsOfDigests(index) && IsKeyless(_after))) return;
+        if (_before.Length > 0 && !isUnchanged) entries.Add(_before.Written, isDelete: true);
         if (_after.Length > 0) entries.Add(_after.Written, isDelete: false);
+
+        static bool IsKeyless(ByteBuilder entry) => entry.Length > 0 && entry.Written[StoreKeys.IndexPrefix..].StartsWith(DeclaredIndex.Odd);
+    }
+
+    public void Backfill(TableState table, DeclaredIndex index, RecordKey key, Row row, IndexWriting entries)
+    {
+        if (TypedIndex.Is(index)) TypedEntriesOf(table, index)?.Backfill(key, RecordOf(table, index, key, row), entries);
+        else Add(table, index, key, stored: null, row, entries);
     }
 
     /// <summary>Appends what stands between the index and the key in the entry of a whole record.</summary>
@@ -68,7 +79,7 @@ internal sealed class DeclaredEntries(IComputedValues? computed, Func<IExpressio
         if ((_typed ??= []).TryGetValue((table.Id, index.Id), out var known)) return known;
         if (TypedIndex.AllOf(table.Definition).ToDictionary(one => one.Recipe).GetValueOrDefault(index.Recipe) is not { } typed) return null;
         var prefix = StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
-        return _typed[(table.Id, index.Id)] = new TypedEntries(typed, prefix, OpenIndex!);
+        return _typed[(table.Id, index.Id)] = OpenTyped!(typed, prefix);
     }
 
     private EncodedRecord? RecordOf(TableState table, DeclaredIndex index, RecordKey key, Row? row) =>

@@ -106,7 +106,7 @@ internal static class IndexBuilding
             var key = cursor.Key[StoreKeys.TablePrefix..];
             var row = RowCodec.Read(cursor.Value.ToArray(), shapes);
             surveyor?.Note(key, row);
-            if (declared is not null) declared.Add(table, index, new RecordKey(key.ToArray()), null, row, entries);
+            if (declared is not null) declared.Backfill(table, index, new RecordKey(key.ToArray()), row, entries);
             else if (IndexWriting.Visible(row) is { } record && RecordReader.TryFind(record, index.Attributes[0], out var value))
                 entries.Add(table.Id, build.Id, key, value);
             if (row.IsListed) rows++;

@@ -1,7 +1,9 @@
 using Harper.Core.Constraints;
 using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
 
@@ -15,33 +17,94 @@ internal interface IIndexKeyWriter
     bool TryAddKeys(in EncodedRecord row, KeyList keys);
 }
 
-/// <summary>Maintains the entries of one <see cref="TypedIndex"/>.</summary>
-internal sealed class TypedEntries(TypedIndex index, byte[] prefix, Func<TypedIndex, IIndexKeyWriter?> bind)
+/// <summary>
+/// Maintains the entries of one <see cref="TypedIndex"/>. An expression may time out for a row on one occasion and not on the next, so the stored
+/// entries decide which keys an existing row has.
+/// </summary>
+internal sealed class TypedEntries(TypedIndex index, byte[] prefix, IOrderedStore store, Func<IIndexKeyWriter?> bind)
 {
     /// <summary>The key of a null that sorts last.</summary>
     public const byte NullLast = 0xFE;
 
-    private readonly Lazy<IIndexKeyWriter?> _writer = new(() => bind(index));
+    private const string StackDepthExceeded = "54001";
+
+    private readonly Lazy<IIndexKeyWriter?> _writer = new(bind);
     private readonly KeyList _before = new(), _after = new();
-    private readonly ByteBuilder _entry = new(128);
+    private readonly ByteBuilder _entry = new(128), _value = new(16);
+
+    private readonly bool _canTimeOut =
+        !index.IsOfNulls && (index.Declaration.Where is not null || index.Declaration.Parts.Any(part => part.Expression is not null));
+
+    private enum Outcome { Computed, NoKey, TimedOut }
 
     /// <summary>Adds the entries in which two versions of a row differ. Null stands for no row.</summary>
     public void Add(RecordKey key, EncodedRecord? before, EncodedRecord? after, IndexWriting entries)
     {
         if (before is { } old && after is { } current && HaveSameColumns(old, current)) return;
-        Compute(before, _before);
+        if (before is not null && HasKeylessEntry(key)) SetKeyless(_before);
+        else if (Compute(before, _before) == Outcome.TimedOut) FindStoredKeys(key, _before);
         Compute(after, _after);
+        AddDifference(key, entries);
+    }
+
+    /// <summary>Adds the entries of an existing row. A write during the build may have added some of them.</summary>
+    public void Backfill(RecordKey key, EncodedRecord? row, IndexWriting entries)
+    {
+        if (row is null || HasKeylessEntry(key)) return;
+        _before.Clear();
+        if (Compute(row, _after) == Outcome.TimedOut) FindStoredKeys(key, _before);
+        AddDifference(key, entries);
+    }
+
+    private static void SetKeyless(KeyList keys)
+    {
+        keys.Clear();
+        keys.Add(DeclaredIndex.Odd);
+        keys.Sort();
+    }
+
+    /// <summary>The depth of the stack counts too, because it depends on how far the code has been optimized.</summary>
+    private static bool DependsOnLoad(Exception error) =>
+        error is TimeoutException or InsufficientExecutionStackException
+        or OperationError { Sql.State: RoutinePrecheck.Canceled or StackDepthExceeded };
+
+    private void AddDifference(RecordKey key, IndexWriting entries)
+    {
         AddEach(_before, except: _after, isDelete: true);
         AddEach(_after, except: _before, isDelete: false);
 
         void AddEach(KeyList keys, KeyList except, bool isDelete)
         {
             for (var at = 0; at < keys.Count; at++)
-            {
-                if (except.IndexOf(keys[at].Span) >= 0) continue;
-                entries.Add(_entry.Clear().Bytes(prefix).Bytes(keys[at].Span).Bytes(key.Span).Written, isDelete);
-            }
+                if (except.IndexOf(keys[at].Span) < 0) entries.Add(EntryOf(keys[at].Span, key), isDelete);
         }
+    }
+
+    private ReadOnlySpan<byte> EntryOf(ReadOnlySpan<byte> values, RecordKey key) => _entry.Clear().Bytes(prefix).Bytes(values).Bytes(key.Span).Written;
+
+    private bool HasKeylessEntry(RecordKey key) => _canTimeOut && store.TryGet(Family.Index, EntryOf(DeclaredIndex.Odd, key), _value.Clear());
+
+    /// <summary>Scans the whole index. It is needed at most once for a version of a row, because a row that times out gets a keyless entry.</summary>
+    private void FindStoredKeys(RecordKey key, KeyList keys)
+    {
+        keys.Clear();
+        using var cursor = store.Cursor(Family.Index);
+        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        {
+            var entry = cursor.Key[prefix.Length..];
+            if (entry.EndsWith(key.Span) && LengthOfValues(entry) == entry.Length - key.Span.Length) keys.Add(entry[..^key.Span.Length]);
+        }
+
+        keys.Sort();
+    }
+
+    private int LengthOfValues(ReadOnlySpan<byte> entry)
+    {
+        ReadOnlySpan<byte> terminator = [0, 0];
+        var values = index.IsInverted || entry.StartsWith(DeclaredIndex.Odd) ? 1 : index.Declaration.Parts.Length;
+        var length = 0;
+        for (var value = 0; value < values; value++) length += entry[length..].IndexOf(terminator) + terminator.Length;
+        return length;
     }
 
     private bool HaveSameColumns(in EncodedRecord one, in EncodedRecord other)
@@ -51,30 +114,27 @@ internal sealed class TypedEntries(TypedIndex index, byte[] prefix, Func<TypedIn
         return true;
     }
 
-    private void Compute(EncodedRecord? row, KeyList keys)
+    private Outcome Compute(EncodedRecord? row, KeyList keys)
     {
         keys.Clear();
-        if (row is { } record && !TryCompute(record, keys))
-        {
-            keys.Clear();
-            keys.Add(DeclaredIndex.Odd);
-        }
-
-        keys.Sort();
+        var outcome = row is { } record ? AddKeys(record, keys) : Outcome.Computed;
+        if (outcome == Outcome.Computed) keys.Sort();
+        else SetKeyless(keys);
+        return outcome;
     }
 
-    private bool TryCompute(in EncodedRecord row, KeyList keys)
+    private Outcome AddKeys(in EncodedRecord row, KeyList keys)
     {
         try
         {
-            if (!index.IsOfNulls) return _writer.Value?.TryAddKeys(row, keys) == true;
+            if (!index.IsOfNulls) return _writer.Value?.TryAddKeys(row, keys) == true ? Outcome.Computed : Outcome.NoKey;
             if (StoredValues.IsNull(StoredValues.In(row, index.Columns[0]))) keys.Add([NullLast, 0, 0]);
-            return true;
+            return Outcome.Computed;
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             // The write may be committed on other nodes, so it must not fail. Every scan of the index tests such a row itself.
-            return false;
+            return DependsOnLoad(error) ? Outcome.TimedOut : Outcome.NoKey;
         }
     }
 }

@@ -17,7 +17,7 @@ internal sealed class CallBudget(int maxSteps, int maxSeconds)
 
     public static CallBudget OfValue() => new(Steps, Seconds);
 
-    /// <summary>A row that was accepted must get the same keys on every node, and again when it is deleted.</summary>
+    /// <summary>The margin keeps an accepted row from timing out in index maintenance, which would cost a scan of the index.</summary>
     public static CallBudget OfIndexEntry(int expressions) => new(Steps * IndexMargin * expressions, Seconds * IndexMargin * expressions);
 
     public void Reset() => _steps = _milliseconds = 0;
