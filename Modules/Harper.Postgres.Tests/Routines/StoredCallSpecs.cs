@@ -53,6 +53,15 @@ public sealed class StoredCallSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task An_index_that_replaces_one_of_the_same_name_should_check_the_existing_rows()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        await RunAsync(probe, $"{Spin}; CREATE TABLE again (id int PRIMARY KEY, n int); INSERT INTO again VALUES (1, -1)");
+        await RunAsync(probe, "CREATE INDEX same ON again (spin(id))");
+        await FailAsync(probe, "BEGIN; DROP INDEX same; CREATE INDEX same ON again (spin(n)); COMMIT", "57014", Limit);
+    }
+
+    [Fact]
     public void A_pause_of_the_process_should_not_use_up_a_budget_but_slow_steps_should()
     {
         var budget = CallBudget.OfValue();
