@@ -9,8 +9,8 @@ using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
-using Xunit;
 using StatementPart = Harper.Core.Sql.Sharing.StatementPart;
+using Xunit;
 
 namespace Harper.Tests.Postgres;
 
@@ -39,6 +39,15 @@ public sealed class TypeCatalogSpecs
         var column = new PgStoredValues(PgType.Int4.Column!.Array, PgType.Int4.Array);
         Assert.NotNull(column.Write(PgMatrix.Of([1], [7d]), context));
         Assert.Contains("upgrade", Assert.ThrowsAny<Exception>(() => column.Write(PgMatrix.Of([1, 1], [7d]), context)).Message);
+    }
+
+    [Theory]
+    [InlineData("-0")]
+    [InlineData(-1e-60)]
+    public void A_value_from_another_API_should_not_become_a_negative_zero(object value)
+    {
+        var stored = StoredValues.Fitted(PgType.Float4.Column!, SqlCodec.Encode(value).ToArray());
+        Assert.Equal(SqlCodec.Encode(0d).ToArray(), stored);
     }
 
     [Theory]

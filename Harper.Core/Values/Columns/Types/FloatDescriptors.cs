@@ -27,7 +27,10 @@ internal sealed class RealDescriptor() : TypeDescriptor(TypeFamily.Real, new(700
     {
         var isNumber = float.TryParse(ColumnValues.TextOf(value), NumberStyles.Float, CultureInfo.InvariantCulture, out var real);
         if (!isNumber || !float.IsFinite(real)) return false;
-        new ValueWriter(into).SignedNumber(Stored(real));
+
+        // Only SQL creates a negative zero, because it first checks that all members can read one.
+        var wasZero = new ValueReader(value) is { Kind: ValueKind.Number } number && number.ReadNumber() == 0;
+        new ValueWriter(into).SignedNumber(real == 0 && !wasZero ? 0 : Stored(real));
         return true;
     }
 }
