@@ -87,12 +87,7 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
             if (_open is { Table: { } first } open && (standsAlone || open.StandsAlone || first.DatabaseName != table.Database
                 || (packet.Retain && key is { } named && open.Keys.Contains(named.Key)) || open.HasMessages == packet.Retain))
             {
-                // A commit may wait for the holders of a spread table, or for the cluster, and a later one would pass it.
-                if (!first.Database.Engine.Catalog.Policy.Allows(TableFeature.OverlappingCommits)
-                    || (!first.Definition.Allows(TableFeature.OfflineWrite) && !open.HasMessages)) return false;
-
-                // The functions in a table's checks and indexes run on another thread before the write is queued.
-                if (!open.HasMessages && first.Database.Engine.Catalog.Schema.HasRoutines) return false;
+                if (MayBeOvertaken(first.Database.Engine.Catalog, first.Definition, writesRows: !open.HasMessages)) return false;
                 Commit();
             }
             Write(Open, table, key, packet);
@@ -138,6 +133,11 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         foreach (var outcome in batch.Outcomes) outcome.Counts?.CountPublished();
         return batch.Outcomes;
     }
+
+    /// <summary>A commit may wait before it reaches the writer: for the replicas of a shard, for the leader, or for functions in checks and indexes.</summary>
+    private static bool MayBeOvertaken(DatabaseCatalog catalog, TableDefinition table, bool writesRows) =>
+        !catalog.Policy.Allows(TableFeature.OverlappingCommits)
+        || (writesRows && (!table.Allows(TableFeature.OfflineWrite) || catalog.Schema.HasRoutines));
 
     private Batch Open => _open ??= new Batch(broker.Data.Open(caller));
 
