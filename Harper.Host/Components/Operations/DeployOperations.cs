@@ -42,18 +42,20 @@ internal sealed class DeployOperations(
         var check = new FieldCheck(call.Fields);
         var needsAll = check.Flag("ignore_replication_errors") == false;
         var leasedBefore = leases.LeasedTables();
+        string name;
         Answer answer;
         try
         {
-            answer = await DeployAndRecordAsync(call, check, cancellation).ConfigureAwait(false);
+            var address = check.Optional("package") is { Length: > 0 } written ? PackageAddress.Parse(written) : null;
+            name = check.Project(address?.Name);
+            answer = await DeployAndRecordAsync(call, check, name, address, cancellation).ConfigureAwait(false);
         }
         catch (OperationError refusal) when (refusal is { Status: 400 or 403 or 413, IsTransient: false } && FailsAtV5(call))
         {
             return new Answer($"Nothing was done here: {refusal.Message}") { Skipped = true };
         }
 
-        if (call.Caller.Node is null)
-            answer = await ConfirmLeasesAsync(check.Project(AddressOf(check)?.Name), answer, leasedBefore, cancellation).ConfigureAwait(false);
+        if (call.Caller.Node is null) answer = await ConfirmLeasesAsync(name, answer, leasedBefore, cancellation).ConfigureAwait(false);
         string[] failed = [.. (answer.Replicated ?? []).Where(peer => $"{peer["status"]}" == DeploymentRecord.Failed).Select(peer => $"{peer["node"]} ({peer["reason"]})")];
         return needsAll && failed is not []
             ? throw new OperationError(500, $"Deployment {answer.DeploymentId} runs on this node, but not on {string.Join(", ", failed)}. Deploy again when that is mended")
@@ -66,8 +68,6 @@ internal sealed class DeployOperations(
     /// </summary>
     private static bool FailsAtV5(OperationCall call) => call.Caller.Node is not null && call.Fields.Has("_deploymentId") && !call.Fields.Flag("ignore_replication_errors");
 
-    private static PackageAddress? AddressOf(FieldCheck check) => check.Optional("package") is { Length: > 0 } written ? PackageAddress.Parse(written) : null;
-
     private async Task<Answer> ConfirmLeasesAsync(string name, Answer answer, List<(DatabaseName, TableName)> leasedBefore, CancellationToken cancellation)
     {
         var declared = tables.Running.Where(one => one.Component == name).Select(one => (one.Table.Database, one.Table.Spec.Name));
@@ -75,10 +75,10 @@ internal sealed class DeployOperations(
         return warnings is [] ? answer : answer with { Warnings = [.. answer.Warnings ?? [], .. warnings] };
     }
 
-    private async Task<Answer> DeployAndRecordAsync(OperationCall call, FieldCheck check, CancellationToken cancellation)
+    private async Task<Answer> DeployAndRecordAsync(
+        OperationCall call, FieldCheck check, string name, PackageAddress? address, CancellationToken cancellation)
     {
-        var address = AddressOf(check);
-        var (name, restart, command, timeout) = (check.Project(address?.Name), RestartOf(check), check.Optional("install_command"), check.Count("install_timeout", 1));
+        var (restart, command, timeout) = (RestartOf(check), check.Optional("install_command"), check.Count("install_timeout", 1));
         check.Throw();
         var change = ChangeOf(name, call);
         var payload = PayloadOf(call.Fields);
