@@ -83,6 +83,22 @@ public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Vot
     }
 
     [Fact]
+    public async Task For_key_share_should_not_skip_a_row_that_was_updated_during_its_statement()
+    {
+        using PgProbe fast = await OpenAsync(1), slow = await OpenAsync(2);
+        await slow.AskAsync(Refill);
+        await fast.AskAsync("BEGIN; SELECT pg_advisory_xact_lock(41)");
+        await slow.AskAsync("BEGIN");
+        var fetching = slow.RowsAsync(
+            "SELECT id FROM job WHERE pg_advisory_xact_lock(40 + id)::text = '' ORDER BY id LIMIT 1 FOR KEY SHARE SKIP LOCKED");
+        await Wait.UntilAsync(() => fetching.IsCompleted || voters.LockWaiters > 0, "the statement waits");
+        await fast.AskAsync("UPDATE job SET n = 0 WHERE id = 1; COMMIT");
+
+        Assert.Equal("1", await fetching);
+        await slow.AskAsync("COMMIT");
+    }
+
+    [Fact]
     public async Task One_of_two_who_wait_for_each_other_should_be_told_of_the_deadlock()
     {
         using PgProbe a = await OpenAsync(1), b = await OpenAsync(2);
