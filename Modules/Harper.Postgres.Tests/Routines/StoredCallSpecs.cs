@@ -90,6 +90,22 @@ public sealed class StoredCallSpecs(Kennel kennel) : IClassFixture<Kennel>
         else await RunAsync(probe, $"ALTER TABLE {table} ADD b int");
     }
 
+    [Fact]
+    public async Task A_change_of_columns_should_not_break_a_view_of_a_function_that_returns_the_row_type()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        await RunAsync(probe, """
+            CREATE TABLE part (a int, b int); INSERT INTO part VALUES (1, 2);
+            CREATE FUNCTION parts() RETURNS SETOF part LANGUAGE sql AS 'TABLE part';
+            CREATE VIEW all_columns AS SELECT * FROM parts(); CREATE VIEW one_column AS SELECT b FROM parts()
+            """);
+        await FailAsync(probe, "ALTER TABLE part ADD c int", "0A000", "all_columns");
+        await RunAsync(probe, "DROP VIEW all_columns; ALTER TABLE part ADD c int");
+        foreach (var change in (string[])["DROP b", "RENAME b TO d", "ALTER b TYPE text"])
+            await FailAsync(probe, $"ALTER TABLE part {change}", "0A000", "one_column");
+        Assert.Equal("2", await probe.RowsAsync("TABLE one_column"));
+    }
+
     private static async Task RunAsync(PgProbe probe, string sql) =>
         Assert.False((await probe.AskAsync(sql)).Contains("error "), $"{sql}: {probe.Complaint}");
 

@@ -121,7 +121,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
         }
     }
 
-    private static bool MayMeet(ViewDeclaration view, string column)
+    public static bool MayMeet(ViewDeclaration view, string column)
     {
         var tokens = new StoredText(view.Query).Tokens;
         return tokens.Where((token, place) => token.Value == column || token.Is("natural") || token.Is("table") || (token.Is("*") && IsStar(place))).Any();

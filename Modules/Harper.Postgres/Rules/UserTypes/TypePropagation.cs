@@ -79,6 +79,10 @@ internal sealed class TypePropagation(SchemaDraft draft)
         return all;
     }
 
+    private static bool Returns(RoutineDeclaration routine, string type) =>
+        routine.Parameters.Where(parameter => parameter.IsOutput).Select(parameter => parameter.Type).Append(routine.Result)
+            .Any(result => result.IsUserDefined && result.Name == type);
+
     private static bool CastsTo(Declaration user, string type) => UserTypes.TextsOf(user).Any(text => new StoredText(text).CastsTo(type));
 
     /// <summary>Expressions are stored as text, so <c>(c).f</c> and <c>ROW(1, 2)::pair</c> cannot follow a change of the fields.</summary>
@@ -104,12 +108,21 @@ internal sealed class TypePropagation(SchemaDraft draft)
 
                 var reader = CastsTo(user, type.Name) || columns.Exists(column => HasExpressions(user, column)) ? user
                     : columns.SelectMany(column => ViewEdits.Readers(schema, user.Name, column.Name)).FirstOrDefault();
+                if (user is RoutineDeclaration routine && Returns(routine, type.Name)) reader ??= ViewsCalling(routine).FirstOrDefault(IsAffected);
                 if (reader is null) continue;
                 throw PgError.NotServed(
                     $"changing the fields of \"{after.Name}\" while an expression of \"{reader.Name}\" uses that type",
                     "drop the view, default, constraint or index, and create it again afterwards");
             }
         }
+
+        IEnumerable<ViewDeclaration> ViewsCalling(RoutineDeclaration routine) =>
+            schema.Declared.Values.OfType<ViewDeclaration>().Where(view => view.RequiredRoutines.Contains(routine.Id));
+
+        // A new field changes only a view that has a star or uses the field's name.
+        bool IsAffected(ViewDeclaration view) =>
+            !KeepsFieldTypes(old, now) || !HasSameLayout(old, now with { Fields = [.. now.Fields.Take(old.Fields.Length)] })
+            || now.Fields.Skip(old.Fields.Length).Any(field => ViewEdits.MayMeet(view, field.Name));
 
         static bool HasExpressions(Declaration user, ColumnDeclaration column) => user switch
         {
