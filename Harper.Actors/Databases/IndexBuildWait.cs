@@ -12,10 +12,25 @@ internal sealed class IndexBuildWait(IDatabaseHandle database, IReadOnlyCollecti
 
     private readonly List<IndexBuild> _earlier = [.. Running(database, tables)];
 
+    public IndexBuildOwner? Owner { get; init; }
+
     /// <returns>False: an index was dropped before it was complete, or its build is stuck.</returns>
     public async Task<bool> WaitAsync(CancellationToken cancellation)
     {
         var builds = Running(database, tables).Except(_earlier).ToList();
+        foreach (var build in builds) build.Owner ??= Owner;
+        try
+        {
+            return await WaitAsync(builds, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            foreach (var build in builds.Where(build => build.Owner == Owner)) build.Owner = null;
+        }
+    }
+
+    private async Task<bool> WaitAsync(List<IndexBuild> builds, CancellationToken cancellation)
+    {
         var (seen, stalled) = (0L, TimeSpan.Zero);
         while (Running(database, tables).Any(builds.Contains))
         {

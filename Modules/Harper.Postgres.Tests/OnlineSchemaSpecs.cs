@@ -29,6 +29,17 @@ public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
+    public async Task The_pid_in_the_progress_view_should_cancel_the_build()
+    {
+        using PgProbe probe = await LogInAsync(voters.Nodes[0].Address), watcher = await LogInAsync(voters.Nodes[0].Address);
+        await SucceedAsync(probe, "CREATE TABLE hashed (id int PRIMARY KEY); INSERT INTO hashed SELECT generate_series(1, 20000)");
+        var creation = probe.AskAsync("CREATE INDEX CONCURRENTLY ON hashed (md5(repeat(id::text, 50000)))");
+        const string Cancel = "SELECT command, pg_cancel_backend(pid) FROM pg_stat_progress_create_index JOIN pg_database d ON d.oid = datid";
+        await Wait.UntilAsync(async () => await watcher.RowsAsync(Cancel) == "CREATE INDEX CONCURRENTLY|t", "the build is cancelled");
+        Assert.Equal("error 57014; ready I", await creation);
+    }
+
+    [Fact]
     public async Task A_running_build_should_be_shown_and_should_not_serve_queries()
     {
         var node = voters.Nodes[0];

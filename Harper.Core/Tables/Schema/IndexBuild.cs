@@ -25,6 +25,9 @@ internal sealed class IndexBuild(int id, bool isDeclared)
     /// <summary>The commit that ran its last slice; 0: none has since the database was opened.</summary>
     public long LastSlice { get; set; }
 
+    /// <summary>Null if no session of this node waits for it.</summary>
+    public IndexBuildOwner? Owner { get; set; }
+
     public bool IsOf(AttributeDefinition attribute) => !isDeclared && attribute.Id == id;
 
     public bool IsOf(DeclaredIndex index) => isDeclared && index.Id == id;
@@ -36,3 +39,6 @@ internal sealed class IndexBuild(int id, bool isDeclared)
         return table.WithAllIndexes.Attributes.FirstOrDefault(IsOf) is { Indexed: true } attribute ? DeclaredIndex.Of([attribute.Name]) : null;
     }
 }
+
+/// <summary>The SQL session that waits for an index build.</summary>
+internal sealed record IndexBuildOwner(int ProcessId, bool IsConcurrent);

@@ -164,7 +164,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         if (Transaction.Pending.HasChanges) await CheckRightsAsync().ConfigureAwait(false);
         if (!Transaction.Pending.Deferred.Triggers.IsEmpty) await Triggers.BeforeCommitAsync().ConfigureAwait(false);
         var builds = Transaction.Pending.Schema is var (name, changes) && Parts.Data.Databases.Find(name) is { } database
-            ? new IndexBuildWait(database, changes.Tables) : null;
+            ? new IndexBuildWait(database, changes.Tables) { Owner = new(Transaction.Settings.ProcessId, IsConcurrent: false) } : null;
         if (_isTerminated) throw Terminated();
         try
         {

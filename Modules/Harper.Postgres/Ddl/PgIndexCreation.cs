@@ -24,7 +24,10 @@ internal sealed class PgIndexCreation(PgSession session, PgDefining defining, ID
     {
         await defining.ChangeAsync(database, Declare, cancellation).ConfigureAwait(false);
         if (_index is null) return;
-        var builds = new IndexBuildWait(database, [new TableName(_table)]);
+        var builds = new IndexBuildWait(database, [new TableName(_table)])
+        {
+            Owner = new(session.Transaction.Settings.ProcessId, statement.IsConcurrent),
+        };
         await CommitAsync().ConfigureAwait(false);
         try
         {

@@ -106,13 +106,16 @@ internal static class RelationTables
             all => all.Catalog.Tables.Select(one => Row(one.Oid, one.Schema, one.Name, one.Records))),
         new("pg_stat_user_indexes", "*relid *indexrelid *schemaname:name *relname:name *indexrelname:name idx_scan:int8?",
             all => all.Catalog.Indexes.Select(one => Row(one.Table.Oid, one.Oid, one.Schema, one.Table.Name, one.Name))),
-        new("pg_stat_progress_create_index", "pid:int4? datid:oid? *datname:name *relid *index_relid *command:text *phase:text lockers_total:int8 "
-            + "lockers_done:int8 current_locker_pid:int8 blocks_total:int8 blocks_done:int8 *tuples_total:int8 *tuples_done:int8", all =>
+        new("pg_stat_progress_create_index", "*pid:int4 *datid *datname:name *relid *index_relid *command:text *phase:text lockers_total:int8 "
+            + "lockers_done:int8 current_locker_pid:int8 blocks_total:int8 blocks_done:int8 *tuples_total:int8 *tuples_done:int8 "
+            + "partitions_total:int8 partitions_done:int8", all =>
             from table in all.Catalog.Tables
             from build in table.Definition.Builds.DistinctBy(build => table.Indexes.FindLast(one => one.IsServedBy(build)) ?? (object)build)
             let index = table.Indexes.FindLast(one => one.IsServedBy(build))
             let done = table.Records is { } total ? Math.Min(build.RowsDone, total) : default(long?)
-            select Row(table.Database.Value, table.Oid, index?.Oid ?? 0, "CREATE INDEX", "building index", table.Records, done)),
+            let command = build.Owner is { IsConcurrent: true } ? "CREATE INDEX CONCURRENTLY" : "CREATE INDEX"
+            let database = table.Database.Value
+            select Row(build.Owner?.ProcessId, OidOf(database), database, table.Oid, index?.Oid ?? 0, command, "building index", table.Records, done)),
         new("pg_statio_all_tables", "*relid *schemaname:name *relname:name heap_blks_read:int8? heap_blks_hit:int8? idx_blks_read:int8? idx_blks_hit:int8?",
             all => all.Catalog.Tables.Select(one => Row(one.Oid, one.Schema, one.Name))),
     ];
