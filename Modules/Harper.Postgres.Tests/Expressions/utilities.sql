@@ -27,3 +27,8 @@ SAVEPOINT s; ALTER TABLE job RENAME TO task; INSERT INTO task VALUES (4, 'c')
 ROLLBACK TO s; INSERT INTO state VALUES (3); SELECT id FROM job WHERE id = 2 FOR UPDATE; COMMIT
 BEGIN ISOLATION LEVEL REPEATABLE READ; ALTER TABLE job ADD m int DEFAULT 7; INSERT INTO job VALUES (2) ON CONFLICT (id) DO UPDATE SET m = job.m + 1; COMMIT
 SELECT * FROM job FULL JOIN state ON state.job = id ORDER BY id
+SET statement_timeout = 120000; SHOW statement_timeout
+SET statement_timeout = '1.5min'; SHOW statement_timeout
+SET statement_timeout = '24h'; SHOW statement_timeout
+SELECT setting::int, unit FROM pg_settings WHERE name IN ('statement_timeout', 'lock_timeout') ORDER BY name
+SET statement_timeout = '0s'; SHOW statement_timeout

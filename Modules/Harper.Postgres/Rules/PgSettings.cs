@@ -23,6 +23,8 @@ internal sealed record PgSettings(string User, string Database)
         "application_name", "session_authorization", "default_transaction_read_only", "in_hot_standby",
     ];
 
+    private static readonly (string Name, int Milliseconds)[] TimeUnits = [("d", 86_400_000), ("h", 3_600_000), ("min", 60_000), ("s", 1000), ("ms", 1)];
+
     /// <summary>The default of each, and the other spellings of it. Null: it takes other values.</summary>
     private static readonly Dictionary<string, (string Value, string[]? Same)> Known = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -149,7 +151,9 @@ internal sealed record PgSettings(string User, string Database)
 
     private bool HasTimeouts { get; init; }
 
-    public IEnumerable<(string Name, string Value)> All => Known.Keys.Order(StringComparer.OrdinalIgnoreCase).Select(name => (name, this[name]));
+    /// <summary>As <c>pg_settings</c> has them, with timeouts as plain numbers.</summary>
+    public IEnumerable<(string Name, string Value, string? Unit)> All => Known.Keys.Order(StringComparer.OrdinalIgnoreCase).Select(name =>
+        name.EndsWith("_timeout", StringComparison.Ordinal) ? (name, $"{Milliseconds(this[name])}", "ms") : (name, this[name], (string?)null));
 
     private ImmutableDictionary<string, string> Changed { get; init; } = ImmutableDictionary.Create<string, string>(StringComparer.OrdinalIgnoreCase);
 
@@ -195,7 +199,7 @@ internal sealed record PgSettings(string User, string Database)
         if (name is Isolation or "default_transaction_isolation") value = LevelOf(name, value);
         if (name == ReplicationRole) value = ReplicationRoleOf(value);
         if (name == "IntervalStyle") value = IntervalStyles.Named(value);
-        if (known.Value == "0" && Milliseconds(value) is < 0 or > int.MaxValue) throw PgError.BadArgument($"{value} is outside the valid range of {name}");
+        if (known.Value == "0") value = TimeoutOf(name, value);
         return Storing(name, value) with
         {
             Zone = name == "TimeZone" ? PgZone.Of(value, this, isSetting: true) : Zone,
@@ -250,6 +254,15 @@ internal sealed record PgSettings(string User, string Database)
     private static string LevelOf(string name, string value) =>
         value.ToLowerInvariant() is ("read uncommitted" or "read committed" or "repeatable read" or "serializable") and var level ? level
             : throw PgError.BadArgument($"invalid value for parameter \"{name}\": \"{SqlText.Short(value)}\"");
+
+    /// <summary>Like PostgreSQL, uses the largest unit that gives a whole number.</summary>
+    private static string TimeoutOf(string name, string value)
+    {
+        var length = Milliseconds(value);
+        if (length is < 0 or > int.MaxValue) throw PgError.BadArgument($"{value} is outside the valid range of {name}");
+        var unit = Array.Find(TimeUnits, one => length % one.Milliseconds == 0);
+        return length == 0 ? "0" : $"{length / unit.Milliseconds}{unit.Name}";
+    }
 
     private static long Milliseconds(string value) =>
         decimal.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var count) ? long.CreateSaturating(Math.Round(count))

@@ -48,9 +48,9 @@ internal static class SystemTables
                 .Prepend([all.Settings.User, all.Catalog.Sight.SuperUser, UserOid])),
         new("pg_user", "*usename:name usesysid:oid=10 usecreatedb:bool *usesuper:bool userepl:bool usebypassrls:bool passwd:text valuntil:timestamptz",
             all => [[all.Settings.User, all.Catalog.Sight.SuperUser]]),
-        new(Settings, "*name:text *setting:text unit:text category:text short_desc:text extra_desc:text context:text vartype:text source:text "
+        new(Settings, "*name:text *setting:text *unit:text category:text short_desc:text extra_desc:text context:text vartype:text source:text "
             + "min_val:text max_val:text enumvals:_text boot_val:text reset_val:text sourcefile:text sourceline:int4? pending_restart:bool",
-            all => all.Settings.All.Select(one => Row(one.Name, one.Value))),
+            all => all.Settings.All.Select(one => Row(one.Name, one.Value, one.Unit))),
         new("pg_cursors", "*name:text is_binary:bool is_scrollable:bool", all => [.. all.Cursors.Where(name => name != "").Select(name => Row(name))]),
         new("pg_stat_gssapi", "*pid:int4 gss_authenticated:bool principal:text encrypted:bool", all => [[all.Settings.ProcessId]]),
     ];

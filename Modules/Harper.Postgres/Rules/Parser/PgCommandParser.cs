@@ -6,9 +6,11 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Parses the statements about a session and its transaction.</summary>
 internal sealed class PgCommandParser(PgTokens tokens)
 {
+    private const string RoleRemedy = "use the operation alter_role";
+
     private static readonly string[] Refused =
     [
-        "grant", "revoke", "cluster", "load", "import foreign schema", "reassign owned", "security label",
+        "cluster", "load", "import foreign schema", "reassign owned", "security label",
     ];
 
     /// <summary>Null: the statement is none of these.</summary>
@@ -46,6 +48,8 @@ internal sealed class PgCommandParser(PgTokens tokens)
     private void RefuseOthers()
     {
         tokens.Refuse("merge", "use INSERT with ON CONFLICT");
+        tokens.Refuse("grant", RoleRemedy, "GRANT on objects other than functions");
+        tokens.Refuse("revoke", RoleRemedy, "REVOKE on objects other than functions");
         foreach (var command in Refused) tokens.Refuse(command);
     }
 
@@ -63,10 +67,12 @@ internal sealed class PgCommandParser(PgTokens tokens)
     {
         if (tokens.Take("all"))
             return new Show(
-                new PgQuery.Select(at, [Item("name"), Item("setting"), Item("short_desc", "description")], new PgFrom.Table(at, [new(SystemTables.Settings)])));
+                new PgQuery.Select(at, [Item("name"), Current(), Item("short_desc", "description")], new PgFrom.Table(at, [new(SystemTables.Settings)])));
         var name = PgSettings.Spelled(Parameter());
         return new Show(
             new PgQuery.Select(at, [new PgItem(new PgTerm.Function(at, "current_setting", new PgTerm.Constant(at, name, PgType.Text)), name)], null));
+
+        PgItem Current() => new(new PgTerm.Function(at, "current_setting", new PgTerm.Named(at, [new("name")])), "setting");
 
         PgItem Item(string column, string? alias = null) => new(new PgTerm.Named(at, [new(column)]), alias);
     }
