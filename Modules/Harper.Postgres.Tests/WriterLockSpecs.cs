@@ -11,6 +11,8 @@ namespace Harper.Tests.Postgres;
 [Slow]
 public sealed class WriterLockSpecs(Voters voters) : IClassFixture<Voters>
 {
+    private const string Insert2 = "INSERT INTO p VALUES (2)", Insert3 = "INSERT INTO p VALUES (3)";
+
     private const string Tables = """
         CREATE TABLE IF NOT EXISTS p (id bigint PRIMARY KEY, u text UNIQUE, n int); CREATE INDEX IF NOT EXISTS p_n ON p (n);
         CREATE TABLE IF NOT EXISTS c (id int PRIMARY KEY, p bigint REFERENCES p ON DELETE CASCADE, body text);
@@ -90,12 +92,31 @@ public sealed class WriterLockSpecs(Voters voters) : IClassFixture<Voters>
     [InlineData("'3' = id", "INSERT INTO p VALUES (2)", "INSERT INTO p VALUES (3)")]
     [InlineData("2::int < id", "INSERT INTO p VALUES (2)", "INSERT INTO p VALUES (3)")]
     [InlineData("id = 1 AND n < (SELECT max(n) FROM p)", "DELETE FROM c", "DELETE FROM p WHERE id = 5")]
-    public async Task A_serializable_transaction_should_conflict_only_over_what_it_has_read(string read, string outside, string inside)
+    public Task A_serializable_transaction_should_conflict_only_over_what_it_has_read(string read, string outside, string inside) =>
+        A_serializable_statement_should_conflict_over_each_mention_of_a_table($"SELECT * FROM p WHERE {read}", outside, inside);
+
+    [Theory]
+    [InlineData("SELECT EXISTS (SELECT FROM p WHERE id = 3)", Insert2, Insert3)]
+    [InlineData("WITH x AS (SELECT n FROM p WHERE id = 3) TABLE x UNION SELECT n FROM p WHERE id = 1", Insert2, Insert3)]
+    [InlineData("UPDATE p SET n = (SELECT n FROM p WHERE id = 3) WHERE id = 1", Insert2, Insert3)]
+    [InlineData("UPDATE p SET n = o.n FROM p o WHERE p.id = 1 AND o.id = 3", Insert2, Insert3)]
+    [InlineData("WITH x AS (DELETE FROM p WHERE id = 3 RETURNING id) TABLE x", Insert2, Insert3)]
+    [InlineData("INSERT INTO p (id) SELECT 9 WHERE NOT EXISTS (SELECT FROM p WHERE id IN (3, 9))", Insert2, Insert3)]
+    [InlineData("SELECT FROM p a LEFT JOIN p b ON b.id = 3 WHERE a.id = 1", Insert2, Insert3)]
+    [InlineData("SELECT FROM data.p WHERE data.p.id = 3", Insert2, Insert3)]
+    [InlineData("SELECT FROM p a LEFT JOIN p b ON a.id = 1 AND b.id = 1", "DELETE FROM c", Insert3)]
+    [InlineData("SELECT FROM p a RIGHT JOIN p b ON a.id = 1 AND b.id = 1", "DELETE FROM c", Insert3)]
+    [InlineData("SELECT FROM p a, p b WHERE a.id = 1 OR b.id = 1", "DELETE FROM c", Insert3)]
+    [InlineData("SELECT (SELECT count(*) FROM p b WHERE p.id = 1) FROM p WHERE id = 1", "DELETE FROM c", Insert3)]
+    [InlineData("SELECT (SELECT count(*) FROM (p CROSS JOIN (SELECT 1) x) j WHERE p.id = 1) FROM p WHERE id = 1", "DELETE FROM c", Insert3)]
+    [InlineData("SELECT FROM (SELECT id FROM p ORDER BY id LIMIT 2) p WHERE id = 5", "DELETE FROM c", Insert3)]
+    [InlineData("SELECT * FROM p WHERE id = 1 UNION TABLE p", "DELETE FROM c", Insert3)]
+    public async Task A_serializable_statement_should_conflict_over_each_mention_of_a_table(string read, string outside, string inside)
     {
         using PgProbe reader = await FilledAsync(), writer = await OpenAsync(1);
         foreach (var (write, answer) in new[] { (outside, "COMMIT"), (inside, "error 40001") })
         {
-            await SucceedAsync(reader, $"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT * FROM p WHERE {read}; INSERT INTO job (n) VALUES (0)");
+            await SucceedAsync(reader, $"BEGIN ISOLATION LEVEL SERIALIZABLE; {read}; INSERT INTO job (n) VALUES (0)");
             await SucceedAsync(writer, write);
             Assert.Equal($"{answer}; ready I", await reader.AskAsync("COMMIT"));
         }

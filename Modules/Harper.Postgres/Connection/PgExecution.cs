@@ -119,7 +119,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         return prepared;
 
         // A column without a declared type gets one from the records.
-        static bool IsDeclared((PgRelation? Relation, PgStatement) named) =>
+        static bool IsDeclared((PgRelation? Relation, PgStatement, int) named) =>
             named.Relation is not PgTable table || (table.Definition.SchemaDefined && !table.Columns.Exists(column => column.IsUndeclared));
     });
 

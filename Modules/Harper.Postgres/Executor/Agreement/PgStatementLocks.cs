@@ -19,8 +19,8 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
     private SqlHost? _host;
     private WriteDependencies? _dependencies;
 
-    /// <summary>What the statement reads of its only table. Null: it may read all of its tables.</summary>
-    private List<ReadSpan>? _spans;
+    /// <summary>What the statement reads of each table.</summary>
+    private Dictionary<(DatabaseName, TableName), List<ReadSpan>?>? _spans;
 
     /// <summary>The table that the statement writes, if that is agreed.</summary>
     private PgTable? _target;
@@ -163,7 +163,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if (_dependencies is not { } run) return;
         if (IsDeferred) await AskDeferredAsync(run.Locks.Held.SelectMany(one => one.Locks)).ConfigureAwait(false);
         var (table, hasMissed) = (plan.Table, _isByKey && plan.Written is []);
-        if (hasMissed) _transaction.Isolation?.NoteSearch(table, _spans);
+        if (hasMissed) _transaction.Isolation?.NoteSearch(table, SpansOf(table));
         if (hasMissed && !IsCurrent)
         {
             await BecomeCurrentAsync().ConfigureAwait(false);
@@ -192,7 +192,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         session.Routines.RefuseDefinerRows(table);
         if (!table.IsPopulated) throw PgError.Of("55000", $"materialized view \"{table.Name}\" has not been populated: use REFRESH MATERIALIZED VIEW");
         _transaction.Isolation?.Admit(table);
-        if (!_isByKey) _transaction.Isolation?.NoteSearch(table, _spans);
+        if (!_isByKey) _transaction.Isolation?.NoteSearch(table, SpansOf(table));
     }
 
     public KeyedRow? FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Indexes;
@@ -6,26 +7,38 @@ using Harper.Core.Sql.Nesting;
 
 namespace Harper.Core.Sql.Postgres;
 
-/// <summary>Derives from a WHERE clause the spans outside of which no row can affect a statement.</summary>
+/// <summary>Derives from WHERE and ON clauses the spans outside of which no row can affect a statement.</summary>
 /// <param name="parameter">Gives the value and type of a parameter by its number.</param>
-internal sealed class ReadSpanFinder(PgTable table, Func<int, (object? Value, PgType Type)> parameter)
+internal sealed class ReadSpanFinder(PgTable table, FilteredTable filtered, Func<int, (object? Value, PgType Type)> parameter)
 {
     /// <summary>Limits the product of the lists for the columns of one index.</summary>
     private const int MaxCombinations = 1000;
 
     private static readonly (object? Value, PgType Type) NotConstant = (null, PgType.Unknown);
 
-    /// <summary>Null if the statement may depend on the whole table.</summary>
-    public List<ReadSpan>? Find(PgStatement statement)
+    /// <summary>The spans of each table. The statement may depend on all rows of a table that has null, or is missing.</summary>
+    public static Dictionary<(DatabaseName, TableName), List<ReadSpan>?> Find(
+        PgStatement statement, StatementRelations relations, Func<int, (object? Value, PgType Type)> parameter)
     {
-        var where = statement switch
+        Dictionary<(DatabaseName, TableName), List<ReadSpan>?> all = [];
+
+        // A view may be replaced before the statement takes its snapshot, and then read other rows of the same tables.
+        if (!relations.All.TrueForAll(relation => relation is PgTable)) return all;
+        var filters = FilteredTable.AllOf(statement).ToLookup(one => one.Written.Path);
+        foreach (var (table, position) in relations.All.Cast<PgTable>().Zip(relations.Positions))
         {
-            PgStatement.Read { Query: PgQuery.Select { With: [], From: PgFrom.Table { Columns: [] } } select } => select.Where,
-            PgStatement.Change { From: null } change => change.Where,
-            _ => null,
-        };
-        var isPlain = statement.Tables.Count == 1 && table.Definition is { Declaration: not null, Derived.Items.IsEmpty: true };
-        return isPlain && where is not null ? SpansOf(where) : null;
+            var (name, path) = ((table.Database, table.Definition.Name), statement.Tables[position]);
+            var isOnlyWritten = statement is PgStatement.Insert insert && insert.Table.Path == path
+                && (insert.Conflict is null || NarrowStatements.OnlyUpserts(statement, table));
+            var spans = isOnlyWritten ? [] : SpansOf(table, filters[path].FirstOrDefault());
+            all[name] = spans is not null && all.GetValueOrDefault(name, []) is { } known ? [.. known, .. spans] : null;
+        }
+
+        return all;
+
+        List<ReadSpan>? SpansOf(PgTable table, FilteredTable? filtered) =>
+            filtered is not null && table.Definition is { Declaration: not null, Derived.Items.IsEmpty: true }
+                ? new ReadSpanFinder(table, filtered, parameter).SpansOf(filtered.Conditions) : null;
     }
 
     private static IEnumerable<PgTerm> Split(PgTerm condition, string sign)
@@ -55,10 +68,10 @@ internal sealed class ReadSpanFinder(PgTable table, Func<int, (object? Value, Pg
     }
 
     /// <summary>Each conjunct limits the rows by itself, so this takes the one that is likely to leave the fewest.</summary>
-    private List<ReadSpan>? SpansOf(PgTerm condition)
+    private List<ReadSpan>? SpansOf(params PgTerm[] conditions)
     {
         StatementState.CheckStack();
-        var conjuncts = Split(condition, "and").ToList();
+        var conjuncts = conditions.SelectMany(condition => Split(condition, "and")).ToList();
         var comparisons = conjuncts.Select(ComparisonOf).OfType<Comparison>().ToList();
         var equalities = comparisons.FindAll(one => one.Sign == "=");
         return Points(equalities.Find(one => one.Column.Attribute.IsPrimaryKey))
@@ -136,8 +149,8 @@ internal sealed class ReadSpanFinder(PgTable table, Func<int, (object? Value, Pg
 
     private Comparison? Compared(PgTerm.Named named, string sign, IEnumerable<(object? Value, PgType Type)> operands)
     {
-        if (named is { Variable: not null, Path.Length: > 1 }) return null;
-        if (table.Find(named.Path[^1].Value) is not { } column) return null;
+        var name = named.Path[^1].Value;
+        if (!filtered.Owns(named) || table.Find(name) is not { } column || column.Name != name || !table.MayRead(column)) return null;
         var values = operands.Select(operand => Stored(operand, column.Type)).ToList();
         return values.Contains(null) ? null : new Comparison(column, sign, [.. values.OfType<object>()]);
     }

@@ -7,7 +7,8 @@ internal sealed class StatementRelations
 {
     public StatementRelations(PgStatement statement, PgCatalog catalog)
     {
-        All = ViewLowering.RelationsOf(statement, catalog).ConvertAll(one => one.Relation);
+        var named = ViewLowering.RelationsOf(statement, catalog);
+        (All, Positions) = (named.ConvertAll(one => one.Relation), named.ConvertAll(one => one.Position));
         if (statement is PgStatement.Write write)
         {
             Target = catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
@@ -24,6 +25,9 @@ internal sealed class StatementRelations
 
     /// <summary>Includes what views name. A name that means nothing gives null.</summary>
     public List<PgRelation?> All { get; }
+
+    /// <summary>For each of <see cref="All"/>, its index in the <see cref="PgStatement.Tables"/> of the statement or view that names it.</summary>
+    public List<int> Positions { get; }
 
     /// <summary>The table that the statement writes, if that is strongly consistent.</summary>
     public PgTable? Target { get; }

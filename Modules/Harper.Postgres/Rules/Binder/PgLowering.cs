@@ -68,7 +68,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         if (statement.ExtensionSchemas is { } schemas && context.InlineDepth == 0) PgExtensionParser.RequireSchemas(schemas, context.Catalog);
         var relations = ViewLowering.RelationsOf(statement, context.Catalog);
         List<Reading.TableChecks>? unproven = null;
-        foreach (var (place, (relation, reader)) in relations.Index())
+        foreach (var (place, (relation, reader, _)) in relations.Index())
         {
             if (relation is not PgTable table || relations.FindIndex(one => one.Relation == table && ReferenceEquals(one.Reader, reader)) < place) continue;
 

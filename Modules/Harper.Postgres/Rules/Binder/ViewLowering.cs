@@ -45,7 +45,7 @@ internal sealed class ViewLowering(PgLowering statement, string database, ViewDe
 
     /// <summary>What a statement names, also through views, each with the query that names it. A name that means nothing gives null.</summary>
     /// <param name="omitsFunctions">Otherwise a function in FROM counts as an unknown relation, since it may read any table.</param>
-    public static List<(PgRelation? Relation, PgStatement Reader)> RelationsOf(
+    public static List<(PgRelation? Relation, PgStatement Reader, int Position)> RelationsOf(
         PgStatement statement, PgCatalog catalog, bool omitsFunctions = false)
     {
         var found = Named(statement);
@@ -57,13 +57,14 @@ internal sealed class ViewLowering(PgLowering statement, string database, ViewDe
 
         return found;
 
-        List<(PgRelation? Relation, PgStatement Reader)> Named(PgStatement reader) =>
+        List<(PgRelation? Relation, PgStatement Reader, int Position)> Named(PgStatement reader) =>
         [
-            .. from path in reader.Tables
+            .. from position in Enumerable.Range(0, reader.Tables.Count)
+               let path = reader.Tables[position]
                where !omitsFunctions || !reader.Calls.Exists(call => ReferenceEquals(call.Path, path))
                let relation = catalog.Find(path)
                where relation is not null || path is not [var name] || !reader.CommonNames.Contains(name.Value)
-               select (relation, reader),
+               select (relation, reader, position),
         ];
     }
 

@@ -30,17 +30,21 @@ internal sealed class PgParser(PgTokens tokens, string text)
 
     public PgStatement Next()
     {
-        (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
-        (tokens.Calls, tokens.ExtensionSchemas) = ([], null);
+        BeginStatement();
         return Statement();
     }
 
     /// <summary>A query that is written without SELECT, such as a condition, as a statement of its own.</summary>
     public PgStatement Query(Func<PgQueryParser, PgQuery> parse)
     {
-        (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
-        (tokens.Calls, tokens.ExtensionSchemas) = ([], null);
+        BeginStatement();
         return Whole(() => new Read(parse(_queries)));
+    }
+
+    private void BeginStatement()
+    {
+        (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
+        (tokens.Calls, tokens.Sources, tokens.ExtensionSchemas) = ([], [], null);
     }
 
     private PgStatement Statement() => Whole(() => tokens.TakeAny("explain", "copy", "declare", "prepare", "execute", "do") switch
@@ -67,6 +71,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
             Text = text,
             Bytes = bytes,
             Tables = tokens.Tables,
+            Sources = tokens.Sources,
             CommonNames = tokens.CommonNames,
             Names = tokens.Mentioned,
             Parameters = parameters,
@@ -99,6 +104,12 @@ internal sealed class PgParser(PgTokens tokens, string text)
     {
         Write? write = tokens.Take("insert", "into") ? Insertion() : tokens.Take("update") ? new Change(Target(), Assignments(), From("from"), Where())
             : tokens.Take("delete", "from") ? new Change(Target(), [], From("using"), Where()) : null;
+        if (write is Change change)
+        {
+            tokens.Sources.Add((change.Table, change.Where));
+            if (change.From is { } from) tokens.Sources.Add((from, change.Where));
+        }
+
         return write is null ? new Read(_queries.Parse(with)) : write with { With = with, Returning = tokens.Take("returning") ? _queries.Items() : [] };
     }
 

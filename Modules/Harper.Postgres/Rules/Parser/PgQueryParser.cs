@@ -117,7 +117,9 @@ internal sealed class PgQueryParser
         var distinct = _tokens.Expect("select").TakeAny("distinct", "all") != "distinct" ? null : _tokens.Take("on") ? _tokens.Enclosed(Terms.Parse) : [];
         var items = _tokens.IsAny("from", "where", "union", "intersect", "except", ")") || _tokens.IsAtEnd ? [] : Items();
         _tokens.Refuse("into", "use CREATE TABLE AS", "SELECT INTO");
-        return new PgQuery.Select(at, items, _tokens.Take("from") ? From() : null, Terms.After("where"))
+        var (from, where) = (_tokens.Take("from") ? From() : null, Terms.After("where"));
+        if (from is not null) _tokens.Sources.Add((from, where));
+        return new PgQuery.Select(at, items, from, where)
         {
             Distinct = distinct,
             Groups = _tokens.Take("group", "by") ? _tokens.List(Group) : [],

@@ -14,6 +14,9 @@ internal abstract record PgStatement
 
     public List<PgName[]> Tables { get; init; } = [];
 
+    /// <inheritdoc cref="PgTokens.Sources"/>
+    public List<(PgFrom From, PgTerm? Where)> Sources { get; init; } = [];
+
     /// <inheritdoc cref="PgTokens.CommonNames"/>
     public List<string> CommonNames { get; init; } = [];
 

@@ -32,6 +32,9 @@ internal sealed class PgTokens
     /// <summary>The tables that the current statement has named.</summary>
     public List<PgName[]> Tables { get; set; } = [];
 
+    /// <summary>The FROM clauses of the current statement and the targets of its updates and deletes, each with its WHERE clause.</summary>
+    public List<(PgFrom From, PgTerm? Where)> Sources { get; set; } = [];
+
     /// <summary>The names that the current statement has given by WITH.</summary>
     public List<string> CommonNames { get; set; } = [];
 
