@@ -283,7 +283,12 @@ public static class ConfigCatalogue
     {
         Default = "true", Says = "Administrative changes and failed logins leave an [audit line](../operate/security.md#audit-lines) at every log level",
     });
-    public static readonly ConfigKey LogFailed = Add(new("logging.auditAuthEvents.logFailed", Flag) { Default = "false", SetByNodes = true, Says = "Failed log-ins are logged" });
+    public static readonly ConfigKey LogFailed = Add(new("logging.auditAuthEvents.logFailed", Flag)
+    {
+        Default = "false",
+        SetByNodes = true,
+        Says = "Failed logins are also logged with their reason, in addition to the audit line",
+    });
     public static readonly ConfigKey LogSuccessful = Add(new("logging.auditAuthEvents.logSuccessful", Flag) { Default = "false", SetByNodes = true, Says = "Log-ins are logged" });
 
     public static readonly ConfigKey AnalyticsPeriod = Add(new("analytics.aggregatePeriod", Anything) { Default = "60", Says = "Seconds that one row of `get_analytics` sums up; -1: no analytics: [monitoring.md](../operate/monitoring.md#analytics)" });
