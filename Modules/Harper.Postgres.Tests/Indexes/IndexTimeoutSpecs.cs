@@ -42,7 +42,7 @@ public sealed class IndexTimeoutSpecs
             var isBackfill = backfilled < Keys.Length && random.Next(4) == 0;
             var at = isBackfill ? backfilled++ : random.Next(Keys.Length);
             if (isBackfill) typed.Backfill(new RecordKey(Keys[at]), rows[at], entries);
-            else typed.Add(new RecordKey(Keys[at]), rows[at], rows[at] = NextRow(), entries);
+            else typed.Add(new RecordKey(Keys[at]), rows[at], rows[at] = NextRow(), isBuilt: backfilled == Keys.Length, entries);
 
             using var batch = store.CreateBatch();
             entries.WriteTo(batch);

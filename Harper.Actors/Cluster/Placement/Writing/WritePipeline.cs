@@ -23,7 +23,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
 
     private const int FirstPauseMs = 2, LongestPauseMs = 200;
 
-    private WritePolicy[] _policies = [new RoutinePrecheckPolicy(), LastingRows.People, LastingRows.Rounds];
+    private WritePolicy[] _policies = [LastingRows.People, LastingRows.Rounds, new RoutinePrecheckPolicy()];
 
     /// <summary>Null: the node is part of no cluster, so no plan names another node.</summary>
     public WriteForwarding? Forwarding { get; set; }
@@ -36,8 +36,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     public Func<int, CancellationToken, Task> PauseAsync { get; init; } = Task.Delay;
 
     /// <summary>Called while the node is put together. In each stage the policy that was added last is asked first.</summary>
-    /// <remarks>The precheck stays in front, because planning ends with the first policy that returns a plan.</remarks>
-    public void Add(WritePolicy policy) => _policies = [_policies[0], policy, .. _policies[1..]];
+    public void Add(WritePolicy policy) => _policies = [policy, .. _policies];
 
     /// <summary>Allocates nothing for a write that no policy concerns.</summary>
     public WritePolicy[] PoliciesOf(IDatabaseHandle database, WriteList writes)

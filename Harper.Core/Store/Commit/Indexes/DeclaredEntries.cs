@@ -42,7 +42,8 @@ internal sealed class DeclaredEntries(IComputedValues? computed, Func<IExpressio
 
         if (TypedIndex.Is(index))
         {
-            TypedEntriesOf(table, index)?.Add(key, RecordOf(table, index, key, stored), RecordOf(table, index, key, current), entries);
+            var (before, after) = (RecordOf(table, index, key, stored), RecordOf(table, index, key, current));
+            TypedEntriesOf(table, index)?.Add(key, before, after, isBuilt: table.Builds.IsEmpty, entries);
             return;
         }
 

@@ -26,8 +26,6 @@ internal sealed class TypedEntries(TypedIndex index, byte[] prefix, IOrderedStor
     /// <summary>The key of a null that sorts last.</summary>
     public const byte NullLast = 0xFE;
 
-    private const string StackDepthExceeded = "54001";
-
     private readonly Lazy<IIndexKeyWriter?> _writer = new(bind);
     private readonly KeyList _before = new(), _after = new();
     private readonly ByteBuilder _entry = new(128), _value = new(16);
@@ -38,13 +36,16 @@ internal sealed class TypedEntries(TypedIndex index, byte[] prefix, IOrderedStor
     private enum Outcome { Computed, NoKey, TimedOut }
 
     /// <summary>Adds the entries in which two versions of a row differ. Null stands for no row.</summary>
-    public void Add(RecordKey key, EncodedRecord? before, EncodedRecord? after, IndexWriting entries)
+    /// <param name="isBuilt">False: the backfill may not have reached the row.</param>
+    public void Add(RecordKey key, EncodedRecord? before, EncodedRecord? after, bool isBuilt, IndexWriting entries)
     {
         if (before is { } old && after is { } current && HaveSameColumns(old, current)) return;
         if (before is not null && HasKeylessEntry(key)) SetKeyless(_before);
-        else if (Compute(before, _before) == Outcome.TimedOut) FindStoredKeys(key, _before);
+        else if (MayHaveSucceededEarlier(Compute(before, _before))) FindStoredKeys(key, _before);
         Compute(after, _after);
         AddDifference(key, entries);
+
+        bool MayHaveSucceededEarlier(Outcome outcome) => outcome == Outcome.TimedOut || (outcome == Outcome.NoKey && isBuilt && _canTimeOut);
     }
 
     /// <summary>Adds the entries of an existing row. A write during the build may have added some of them.</summary>
@@ -62,11 +63,6 @@ internal sealed class TypedEntries(TypedIndex index, byte[] prefix, IOrderedStor
         keys.Add(DeclaredIndex.Odd);
         keys.Sort();
     }
-
-    /// <summary>The depth of the stack counts too, because it depends on how far the code has been optimized.</summary>
-    private static bool DependsOnLoad(Exception error) =>
-        error is TimeoutException or InsufficientExecutionStackException
-        or OperationError { Sql.State: RoutinePrecheck.Canceled or StackDepthExceeded };
 
     private void AddDifference(RecordKey key, IndexWriting entries)
     {
@@ -134,7 +130,7 @@ internal sealed class TypedEntries(TypedIndex index, byte[] prefix, IOrderedStor
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             // The write may be committed on other nodes, so it must not fail. Every scan of the index tests such a row itself.
-            return DependsOnLoad(error) ? Outcome.TimedOut : Outcome.NoKey;
+            return error is TimeoutException or OperationError { Sql.State: RoutinePrecheck.Canceled } ? Outcome.TimedOut : Outcome.NoKey;
         }
     }
 }

@@ -17,13 +17,11 @@ internal sealed partial class PgStatementLocks
         return new StatementRelations(statement, _transaction.ContextOf(host).Catalog);
     }
 
-    /// <summary>Null: the statement may read the whole table.</summary>
-    private List<ReadSpan>? SpansOf(PgTable table) => _spans?.GetValueOrDefault((table.Database, table.Definition.Name));
-
-    private void FindSpans(StatementRelations relations)
+    private List<ReadSpan>? SpansOf(PgTable table)
     {
+        if (NarrowStatements.OnlyUpserts(statement, table)) return [];
         var values = Values();
-        _spans = ReadSpanFinder.Find(statement, relations, Parameter);
+        return new ReadSpanFinder(table, Parameter).Find(statement);
 
         (object?, PgType) Parameter(int number) =>
             number <= values.Length ? (values[number - 1], Prepared!.Types[number - 1]) : (null, PgType.Unknown);
@@ -33,11 +31,10 @@ internal sealed partial class PgStatementLocks
     {
         var named = Relations();
         var relations = named.All;
-        if (session.Caller.Rules is null)
+        if (relations is [PgTable only] && session.Caller.Rules is null)
         {
-            if (_transaction.Settings.ReadsOneMoment) FindSpans(named);
-            if (relations is [PgTable only] && Prepared is not null
-                && NarrowStatements.ReadsOwnRow(statement, only, _transaction.Pending.Of(only), Prepared.Types, Values))
+            if (_transaction.Settings.ReadsOneMoment) _spans = SpansOf(only);
+            if (Prepared is not null && NarrowStatements.ReadsOwnRow(statement, only, _transaction.Pending.Of(only), Prepared.Types, Values))
                 return Task.CompletedTask;
         }
 
