@@ -19,20 +19,18 @@ internal sealed class RoutinePrecheckPolicy : WritePolicy
         return false;
     }
 
-    public override async ValueTask<WritePlan?> PlanAsync(PendingWrite write)
+    public override async ValueTask CheckAsync(PendingWrite write)
     {
         // The caller may be continuing on the writer's thread.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var (engine, now) = (write.Database.Engine, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         var schema = engine.Catalog.Schema;
-        if (engine.Dialect?.Open(write.Database.Name, schema, now) is not { } expressions) return null;
+        if (engine.Dialect?.Open(write.Database.Name, schema, now) is not { } expressions) return;
         for (var index = 0; index < write.Writes.Count; index++)
         {
             write.Cancellation.ThrowIfCancellationRequested();
             if (TableToCheck(schema, write.Writes[index]) is { } table) RoutinePrecheck.OfWrite(expressions, table, write.Writes[index].Value);
         }
-
-        return null;
     }
 
     private static TableDeclaration? TableToCheck(DatabaseSchema schema, in LocalWrite write) =>

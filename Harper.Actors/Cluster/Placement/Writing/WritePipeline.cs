@@ -130,14 +130,11 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
         if (write.Database.Fence?.Refusal is { } fenced) return (null, WriteResult.Of(new CommitResult.Rejected(CommitRejection.Stopping, fenced)));
         try
         {
-            foreach (var policy in policies)
-            {
-                if (await policy.PlanAsync(write).ConfigureAwait(false) is not { } plan) continue;
-                return write.Hops > 0 || plan.Parts.TrueForAll(IsHere) ? (plan, default)
-                    : (null, WriteResult.Of(WriteResult.Replan($"{self} can neither take the write nor pass it on, so nothing was written: try again")));
-            }
-
-            return default;
+            WritePlan? plan = null;
+            foreach (var policy in policies) plan ??= await policy.PlanAsync(write).ConfigureAwait(false);
+            foreach (var policy in policies) await policy.CheckAsync(write).ConfigureAwait(false);
+            return plan is null || write.Hops > 0 || plan.Parts.TrueForAll(IsHere) ? (plan, default)
+                : (null, WriteResult.Of(WriteResult.Replan($"{self} can neither take the write nor pass it on, so nothing was written: try again")));
         }
         catch (OperationError error)
         {

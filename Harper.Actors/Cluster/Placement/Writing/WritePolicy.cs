@@ -23,6 +23,9 @@ internal abstract class WritePolicy
     /// <summary>Says which nodes take the write; null: this one may.</summary>
     public virtual ValueTask<WritePlan?> PlanAsync(PendingWrite write) => default;
 
+    /// <summary>Throws to refuse a planned write before any node takes it. Its generated keys are final by then.</summary>
+    public virtual ValueTask CheckAsync(PendingWrite write) => default;
+
     /// <summary>Adds the rows of other nodes without which the request cannot be judged.</summary>
     public virtual ValueTask<CommitRequest.Local> FetchAsync(PendingWrite write, CommitRequest.Local request, FetchRoom room) => new(request);
 
