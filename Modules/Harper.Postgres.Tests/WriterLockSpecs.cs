@@ -103,6 +103,8 @@ public sealed class WriterLockSpecs(Voters voters) : IClassFixture<Voters>
     [InlineData("WITH x AS (DELETE FROM p WHERE id = 3 RETURNING id) TABLE x", Insert2, Insert3)]
     [InlineData("INSERT INTO p (id) SELECT 9 WHERE NOT EXISTS (SELECT FROM p WHERE id IN (3, 9))", Insert2, Insert3)]
     [InlineData("SELECT FROM p a LEFT JOIN p b ON b.id = 3 WHERE a.id = 1", Insert2, Insert3)]
+    [InlineData("SELECT FROM p, generate_series(1, 2) WHERE id = 3", Insert2, Insert3)]
+    [InlineData("SELECT FROM third, p WHERE p.id = 1", Insert2, Insert3)]
     [InlineData("SELECT FROM data.p WHERE data.p.id = 3", Insert2, Insert3)]
     [InlineData("SELECT FROM p a LEFT JOIN p b ON a.id = 1 AND b.id = 1", "DELETE FROM c", Insert3)]
     [InlineData("SELECT FROM p a RIGHT JOIN p b ON a.id = 1 AND b.id = 1", "DELETE FROM c", Insert3)]
@@ -114,6 +116,7 @@ public sealed class WriterLockSpecs(Voters voters) : IClassFixture<Voters>
     public async Task A_serializable_statement_should_conflict_over_each_mention_of_a_table(string read, string outside, string inside)
     {
         using PgProbe reader = await FilledAsync(), writer = await OpenAsync(1);
+        if (read.Contains("third")) await SucceedAsync(reader, "CREATE VIEW third AS SELECT id FROM p WHERE id = 3");
         foreach (var (write, answer) in new[] { (outside, "COMMIT"), (inside, "error 40001") })
         {
             await SucceedAsync(reader, $"BEGIN ISOLATION LEVEL SERIALIZABLE; {read}; INSERT INTO job (n) VALUES (0)");

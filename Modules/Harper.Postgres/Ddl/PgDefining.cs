@@ -245,6 +245,7 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
             Text = create.Text,
             Bytes = create.Bytes,
             Tables = [path, .. create.Tables],
+            Sources = create.Sources,
             Names = create.Names,
             CommonNames = create.CommonNames,
             Parameters = create.Parameters,

@@ -16,6 +16,8 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
 
     public SharedSnapshot Snapshot => snapshot;
 
+    public bool IsSerializable => isSerializable;
+
     /// <summary>Null: each statement of the transaction reads a moment of its own.</summary>
     public static PgIsolation? Begin(PgParts parts, PgSettings settings) => !settings.ReadsOneMoment ? null
         : new(parts, new SharedSnapshot(parts.Data.Databases.All.Where(database => !database.Name.IsSystem)), settings[PgSettings.Isolation] == "serializable");

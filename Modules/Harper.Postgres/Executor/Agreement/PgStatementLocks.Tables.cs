@@ -17,11 +17,15 @@ internal sealed partial class PgStatementLocks
         return new StatementRelations(statement, _transaction.ContextOf(host).Catalog);
     }
 
-    private List<ReadSpan>? SpansOf(PgTable table)
+    /// <summary>Null: the statement may read the whole table. After a schema change, its names may mean views that read other rows.</summary>
+    private List<ReadSpan>? SpansOf(PgTable table) => _spans is not null && _spansVersion == session.Parts.Statements.SchemaVersion()
+        ? _spans.GetValueOrDefault((table.Database, table.Definition.Name)) : null;
+
+    private void FindSpans()
     {
-        if (NarrowStatements.OnlyUpserts(statement, table)) return [];
         var values = Values();
-        return new ReadSpanFinder(table, Parameter).Find(statement);
+        _spansVersion = session.Parts.Statements.SchemaVersion();
+        _spans = ReadSpanFinder.Find(statement, Relations(), Parameter);
 
         (object?, PgType) Parameter(int number) =>
             number <= values.Length ? (values[number - 1], Prepared!.Types[number - 1]) : (null, PgType.Unknown);
@@ -31,12 +35,9 @@ internal sealed partial class PgStatementLocks
     {
         var named = Relations();
         var relations = named.All;
-        if (relations is [PgTable only] && session.Caller.Rules is null)
-        {
-            if (_transaction.Settings.ReadsOneMoment) _spans = SpansOf(only);
-            if (Prepared is not null && NarrowStatements.ReadsOwnRow(statement, only, _transaction.Pending.Of(only), Prepared.Types, Values))
-                return Task.CompletedTask;
-        }
+        if (relations is [PgTable only] && session.Caller.Rules is null && Prepared is not null
+            && NarrowStatements.ReadsOwnRow(statement, only, _transaction.Pending.Of(only), Prepared.Types, Values))
+            return Task.CompletedTask;
 
         _target = named.Target;
         _otherTargets = named.OtherTargets;

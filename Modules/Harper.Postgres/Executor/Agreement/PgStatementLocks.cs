@@ -21,6 +21,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     /// <summary>What the statement reads of each table.</summary>
     private Dictionary<(DatabaseName, TableName), List<ReadSpan>?>? _spans;
+    private long _spansVersion;
 
     /// <summary>The table that the statement writes, if that is agreed.</summary>
     private PgTable? _target;
@@ -68,6 +69,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if (CallsRoutines) await CatchUpForRoutinesAsync().ConfigureAwait(false);
         if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(isBlind).ConfigureAwait(false);
         if (statement is not PgStatement.Show && !NeedsSteps) _transaction.NoteQuery();
+        if (_transaction.Isolation is { IsSerializable: true } && statement.Tables.Count > 0 && session.Caller.Rules is null) FindSpans();
     }
 
     /// <summary>For a statement that runs once, and sends its rows while they are read.</summary>

@@ -8,19 +8,20 @@ internal sealed record FilteredTable(PgFrom.Table Written, PgTerm[] Conditions, 
 {
     public static IEnumerable<FilteredTable> AllOf(PgStatement statement)
     {
-        var open = new Stack<(PgFrom From, PgTerm?[] Conditions, bool IsMerged)>();
-        foreach (var (from, where) in statement.Sources) open.Push((from, [where], false));
+        var open = new Stack<(PgFrom From, PgTerm[] Conditions, bool IsMerged)>();
+        foreach (var (from, where) in statement.Sources) open.Push((from, where is null ? [] : [where], false));
         while (open.TryPop(out var next))
         {
             if (next.From is PgFrom.Table { Columns: [] } table)
-                yield return new FilteredTable(table, [.. next.Conditions.OfType<PgTerm>()], next.IsMerged);
+                yield return new FilteredTable(table, next.Conditions, next.IsMerged);
             if (next.From is not PgFrom.Join join) continue;
 
             // The alias of a join hides the names in it, and an outer join keeps the rows of one side whatever ON says.
             var outer = join.Alias is null ? next.Conditions : [];
+            var inner = join.On is { } on ? [.. outer, on] : outer;
             var isMerged = next.IsMerged || join.Using is not null;
-            open.Push((join.Left, join.Kind is JoinKind.Inner or JoinKind.Right ? [.. outer, join.On] : outer, isMerged));
-            open.Push((join.Right, join.Kind is JoinKind.Inner or JoinKind.Left ? [.. outer, join.On] : outer, isMerged));
+            open.Push((join.Left, join.Kind is JoinKind.Inner or JoinKind.Right ? inner : outer, isMerged));
+            open.Push((join.Right, join.Kind is JoinKind.Inner or JoinKind.Left ? inner : outer, isMerged));
         }
     }
 

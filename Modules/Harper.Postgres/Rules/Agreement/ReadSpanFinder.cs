@@ -21,13 +21,12 @@ internal sealed class ReadSpanFinder(PgTable table, FilteredTable filtered, Func
         PgStatement statement, StatementRelations relations, Func<int, (object? Value, PgType Type)> parameter)
     {
         Dictionary<(DatabaseName, TableName), List<ReadSpan>?> all = [];
-
-        // A view may be replaced before the statement takes its snapshot, and then read other rows of the same tables.
-        if (!relations.All.TrueForAll(relation => relation is PgTable)) return all;
-        var filters = FilteredTable.AllOf(statement).ToLookup(one => one.Written.Path);
-        foreach (var (table, position) in relations.All.Cast<PgTable>().Zip(relations.Positions))
+        var views = relations.Mentions.Select(one => one.View).OfType<PgStatement>().DistinctBy(view => view.Tables);
+        var filters = views.Append(statement).SelectMany(FilteredTable.AllOf).ToLookup(one => one.Written.Path);
+        foreach (var (relation, (view, position)) in relations.All.Zip(relations.Mentions))
         {
-            var (name, path) = ((table.Database, table.Definition.Name), statement.Tables[position]);
+            if (relation is not PgTable table) continue;
+            var (name, path) = ((table.Database, table.Definition.Name), (view ?? statement).Tables[position]);
             var isOnlyWritten = statement is PgStatement.Insert insert && insert.Table.Path == path
                 && (insert.Conflict is null || NarrowStatements.OnlyUpserts(statement, table));
             var spans = isOnlyWritten ? [] : SpansOf(table, filters[path].FirstOrDefault());

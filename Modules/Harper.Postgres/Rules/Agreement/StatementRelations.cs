@@ -8,7 +8,8 @@ internal sealed class StatementRelations
     public StatementRelations(PgStatement statement, PgCatalog catalog)
     {
         var named = ViewLowering.RelationsOf(statement, catalog);
-        (All, Positions) = (named.ConvertAll(one => one.Relation), named.ConvertAll(one => one.Position));
+        All = named.ConvertAll(one => one.Relation);
+        Mentions = named.ConvertAll(one => (ReferenceEquals(one.Reader, statement) ? null : one.Reader, one.Position));
         if (statement is PgStatement.Write write)
         {
             Target = catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
@@ -26,8 +27,8 @@ internal sealed class StatementRelations
     /// <summary>Includes what views name. A name that means nothing gives null.</summary>
     public List<PgRelation?> All { get; }
 
-    /// <summary>For each of <see cref="All"/>, its index in the <see cref="PgStatement.Tables"/> of the statement or view that names it.</summary>
-    public List<int> Positions { get; }
+    /// <summary>For each of <see cref="All"/>, the query of the view that names it, if any, and its index in <see cref="PgStatement.Tables"/>.</summary>
+    public List<(PgStatement? View, int Position)> Mentions { get; }
 
     /// <summary>The table that the statement writes, if that is strongly consistent.</summary>
     public PgTable? Target { get; }
