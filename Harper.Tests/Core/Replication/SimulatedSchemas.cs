@@ -68,8 +68,13 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
             var written = _notes.Order(StringComparer.Ordinal).Select(key => $"id={key} {notes.Columns[1].Name}=1").ToList();
             using var view = node.OpenView();
             var table = view.Catalog.Find(new(Ordinary))!;
-            if (!Declaring.Rows(view, table).SequenceEqual(written) || !Declaring.Rows(view, table, table.Find(notes.Columns[1].Name)).SequenceEqual(written))
-                return $"{node.Self} has the notes {string.Join(", ", Declaring.Rows(view, table))}";
+            foreach (var index in new[] { null, table.Find(notes.Columns[1].Name) })
+            {
+                var rows = Declaring.Rows(view, table, index);
+                if (rows.SequenceEqual(written)) continue;
+                return $"{node.Self}, read by {index?.Name ?? "key"}, lacks the notes [{string.Join(", ", written.Except(rows))}] "
+                    + $"and should not have [{string.Join(", ", rows.Except(written))}]";
+            }
         }
 
         return null;
@@ -106,7 +111,9 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
         var (has, origin) = (node.Engine.Positions, _leader.Last.Origin);
         var through = has.Through.GetValueOrDefault(origin);
         if (has is not { Copy: null, Rest: null, SetBackAt: null } || has.Seen.GetValueOrDefault(origin) > through) return;
-        if (node.Engine.Catalog.Schema.Versions.Values.All(version => version <= through)) Assert.Equal(_moments[through], Shown(node));
+        if (node.Engine.Catalog.Schema.Versions.Values.Any(version => version > through)) return;
+        var shown = Shown(node);
+        Assert.True(shown == _moments[through], $"{node.Self} has\n{shown}\nand should have\n{_moments[through]}");
     }
 
     private void Create(SimulatedNode leader, string name)

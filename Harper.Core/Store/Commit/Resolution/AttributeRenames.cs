@@ -13,14 +13,15 @@ internal static class AttributeRenames
     public static void Follow(CommitGroup group, TableState table, ImmutableDictionary<string, string?> former)
     {
         var (before, last) = (table.Definition, table.Stored.LastAttributeId);
-        if (FormerNames.AreSame(FormerNames.In(before.NestedTypes), former)) return;
+        var known = FormerNames.In(before.NestedTypes);
+        if (FormerNames.AreSame(known, former)) return;
         var renaming = new Renaming(former);
         var attributes = ImmutableArray.CreateBuilder<AttributeDefinition>();
         foreach (var same in before.Attributes.GroupBy(attribute => renaming.Present(attribute.Name)).Where(same => same.Key is not null))
         {
             // Values that came under the new name before this node knew of the rename are missing in the index, so it is built again under a new id.
             var kept = same.First();
-            var isRebuilt = same.Any(one => one.Name != same.Key) && kept is { Indexed: true, IsPrimaryKey: false } && table.StoredShapes.MayName(same.Key!);
+            var isRebuilt = kept is { Indexed: true, IsPrimaryKey: false } && NewNamesOf(kept.Name, same.Key!).Any(table.StoredShapes.MayName);
             attributes.Add(kept with { Name = same.Key!, Id = isRebuilt ? ++last : kept.Id });
         }
 
@@ -37,6 +38,11 @@ internal static class AttributeRenames
         table.Columns.ForgetUpTo(long.MaxValue);
 
         string Present(string name) => renaming.Present(name) ?? name;
+
+        // A copy can skip several renames, and values may have come under any of their names.
+        IEnumerable<string> NewNamesOf(string attribute, string present) =>
+            former.Where(name => name.Value == present).Select(name => name.Key).Append(present)
+                .Where(name => known.GetValueOrDefault(name, name) != attribute);
     }
 
     /// <summary>
