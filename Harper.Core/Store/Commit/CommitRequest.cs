@@ -116,6 +116,9 @@ public abstract record CommitRequest
     {
         /// <summary>When this node sent the request that the copy answers.</summary>
         internal double AskedAt { get; init; } = double.PositiveInfinity;
+
+        /// <summary>The copy begins or resumes at this cursor, which may be behind the rows that an earlier session has delivered.</summary>
+        internal bool IsStart { get; init; }
     }
 
     /// <summary>Rows of a copy that refer to blobs. They are merged once the content is here, which <paramref name="Via"/> sent under its own names.</summary>

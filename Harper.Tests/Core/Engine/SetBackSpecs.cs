@@ -70,6 +70,17 @@ public sealed class SetBackSpecs : IDisposable
     }
 
     [Fact]
+    public void A_copy_that_resumes_in_an_earlier_table_should_keep_the_rows_before_its_cursor()
+    {
+        Begin();
+        Chunk("k1", Copied(501, Put("k1", ("x", 1))), Copied(502, Put("k2", ("x", 2))));
+        Chunk("k2", Copied(510, Put("k1", ("x", 1)) with { Table = new TableName("zebra") }));
+        _database.Commit(new CommitRequest.CopyChunk([], Cursor("k1")) { IsStart = true });
+        Chunk("k1", Copied(502, Put("k2", ("x", 2))));
+        Assert.Equal(("id=k1 x=1", "id=k2 x=2"), (_database.Read("k1"), _database.Read("k2")));
+    }
+
+    [Fact]
     public void Peers_known_from_before_should_be_copied_from_and_empty_newcomers_not()
     {
         Assert.True(Needs(A, Incarnation, head: 2000));

@@ -14,7 +14,10 @@ public sealed class SchemaModelSpecs
     public void Every_node_should_show_the_schema_and_the_rows_of_one_decision_and_end_with_the_last(bool restores)
     {
         var (swaps, renames) = (0, 0);
-        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(12, 2000)); seed++)
+
+        // With these, a resumed copy goes back to an earlier table, and a copy skips two renames of a column.
+        var rareSeed = restores ? 98 : 44;
+        foreach (var seed in Enumerable.Range(0, SampledAttribute.Share(LongRun.Scale(12, 2000))).Union([rareSeed]))
         {
             var world = new ReplicationWorld(seed, sync: true);
             var schemas = world.Declare(restores);

@@ -75,7 +75,7 @@ internal static class ReceivingCopy
         step.Copying = step.Copying with { Stage = CopyStage.Running, Cursor = cursor, LastRow = null, Resumes = null, Measure = measure, Snapshot = null };
         if (vector.TryGetValue(context.Self, out var own) && own > PeerMarks.Known(moment.Positions, context.Self))
             step.Apply(new CommitRequest.OwnWritesAhead(own, context.Peer), null);
-        step.Apply(new CommitRequest.CopyChunk([], cursor), null);
+        step.Apply(new CommitRequest.CopyChunk([], cursor) { IsStart = true }, null);
     }
 
     /// <summary>Hands the rows of consecutive messages to the writer as one chunk, together with the cursor.</summary>

@@ -21,7 +21,7 @@ internal static class CopySweep
         var state = group.State;
         var (before, last) = (state.LastCopied, state.LastCopied ?? Place(group.Positions.Copy));
         group.OnUndo(() => state.LastCopied = before);
-        if (request.Cursor.Table is null && request.Changes.IsEmpty) last = null;
+        if (request is { IsStart: true } or { Cursor.Table: null, Changes.IsEmpty: true }) last = Place(request.Cursor);
         using var rows = state.Store.Cursor(Family.Rows);
         var key = new ByteBuilder(64);
         TableState? table = null;
