@@ -15,9 +15,9 @@ public sealed class SchemaModelSpecs
     {
         var (swaps, renames) = (0, 0);
 
-        // With these, a resumed copy goes back to an earlier table, and a copy skips two renames of a column.
-        var rareSeed = restores ? 98 : 44;
-        foreach (var seed in Enumerable.Range(0, SampledAttribute.Share(LongRun.Scale(12, 2000))).Union([rareSeed]))
+        // A resumed copy goes back to an earlier table (98), a copy skips two renames of a column (44), and a relay has a newer row from a copy (392).
+        int[] rareSeeds = restores ? [98] : [44, 392];
+        foreach (var seed in Enumerable.Range(0, SampledAttribute.Share(LongRun.Scale(12, 2000))).Union(rareSeeds))
         {
             var world = new ReplicationWorld(seed, sync: true);
             var schemas = world.Declare(restores);

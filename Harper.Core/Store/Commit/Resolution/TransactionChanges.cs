@@ -119,13 +119,23 @@ internal sealed class TransactionChanges
             anyChanged |= changed;
 
             // A reader of this log needs an outdated declaration for the rows that follow it (rule 54).
-            logged.Add(changed || row is null || row.Table.IsSchema || Shows(row.Current, stamp) ? new LoggedChange(change, false, HeldOf(_group, change))
-                : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));
+            var isWhole = changed || row is null || row.Table.IsSchema || Shows(row.Current, stamp);
+            logged.Add(isWhole ? new LoggedChange(change, false, HeldOf(_group, change)) : Superseded(change, stamp, isWanted));
             if (_group.Watched(change.Table) is { IsDefault: false } watched) logged[i] = logged[i] with { Note = NoteOf(watched, i, was, stamp) };
             row?.Table.Rules.Log(_group, row, was, stamp, changed, logged);
         }
 
         return logged.MoveToImmutable();
+    }
+
+    /// <summary>A peer that follows this log serves strongly consistent reads at every version, so it needs each change that Raft has committed.</summary>
+    private LoggedChange Superseded(in Change change, Stamp stamp, bool isWanted)
+    {
+        var isDecided = Agreement.AgreedOrigin.Is(stamp.Origin);
+        if (!isWanted && !isDecided) return Stub(change);
+        var held = HeldOf(_group, change);
+        if (held == HeldKind.None) return new LoggedChange(change, true) { IsPassedOn = true };
+        return isDecided ? new LoggedChange(change, false, held) : Stub(change);
     }
 
     /// <summary>A sum may come before its additions, which a node that follows this log still needs (rule 53).</summary>
