@@ -20,6 +20,9 @@ internal sealed class TextSearchDice(int seed)
     public IEnumerable<string> Statements()
     {
         var text = Many(30, "", () => Pick(Fragments));
+
+        // PostgreSQL drops the rest of a document that ends with an escaped character inside an unclosed tag.
+        if (text.Contains('<') && text.TakeLast(4).Contains('\\')) text = text.Insert(text.Length - 1, "  ");
         yield return $"SELECT string_agg(tokid || ':' || token, '|'), to_tsvector({text}) FROM ts_parse('default', {text})";
         yield return $"SELECT {Many(5, "", () => Pick(Syntax))}::{Pick("tsvector", "tsquery")}";
         yield return $"SELECT websearch_to_tsquery({Many(14, "", () => Pick(Syntax))})";
