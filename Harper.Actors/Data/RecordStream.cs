@@ -30,6 +30,7 @@ public sealed class RecordStream : IDisposable
 
     /// <summary>A scan that was given up on its way. The plan that took over leaves out the records that it gave.</summary>
     private MergedScan? _begun;
+    private ReturnedKeys? _returnedKeys;
     private IReadView _view;
     private IEnumerator<bool>? _survey;
     private IRecordCursor? _cursor;
@@ -100,6 +101,8 @@ public sealed class RecordStream : IDisposable
     /// <summary>Blocks and the figures of a report have hidden rows too, so such a search gives neither.</summary>
     private bool IsRuled => RuledSearch.IsRuled(_query);
 
+    private bool MayChangePlan => _returnedKeys is not { AreComplete: false };
+
     private long Shown => _query.IsCounted ? Counted : _returned;
 
     /// <summary>False: there are no more records. Nearly always completes at once.</summary>
@@ -139,12 +142,14 @@ public sealed class RecordStream : IDisposable
         Session?.Forget(Ticks);
     }
 
-    /// <summary>Every plan gives the same answer, so one that takes over skips the records that were given already.</summary>
+    /// <summary>Every plan has the same order, so one that takes over skips the records that were given already.</summary>
     private void Choose(SearchPlan plan)
     {
         EndPart();
         (_chosen, _tried, _survey) = (plan, 0, plan.Survey?.GetEnumerator());
-        _skip = _query.IsCounted ? long.MaxValue : _query.Offset + _returned;
+        if (_returned == 0) _returnedKeys = ReturnedKeys.AreNeeded(_query, plan) ? new() : null;
+        _returnedKeys?.ChangePlan();
+        _skip = _query.IsCounted ? long.MaxValue : _query.Offset + (_returnedKeys is null ? _returned : 0);
         if (_survey is null) Begin(plan);
     }
 
@@ -243,7 +248,7 @@ public sealed class RecordStream : IDisposable
                 Begin(next);
             }
             else if (step == Step.Found && _skip > 0) _skip--;
-            else if (step == Step.Found)
+            else if (step == Step.Found && _returnedKeys?.TryAdd(_current.Key) != false)
             {
                 _returned++;
                 return step;
@@ -327,7 +332,7 @@ public sealed class RecordStream : IDisposable
             if (bytes > 0) (_lease ??= new MemoryLease(_memory)).Need(bytes);
             return true;
         }
-        catch (OperationError error) when (error.Status is 413 or 503 && _chosen.WhenFull is not null)
+        catch (OperationError error) when (error.Status is 413 or 503 && _chosen.WhenFull is not null && MayChangePlan)
         {
             return false;
         }
@@ -349,7 +354,7 @@ public sealed class RecordStream : IDisposable
             if (moved == SearchWalk.Outcome.Found) return Step.Found;
             // Plans that may take any order differ in it, so the other plan could not tell which records were given already.
             if (!_walk.IsLocal || _chosen.WayOut is not var (records, other) || (_query.AnyOrder && _returned > 0)) continue;
-            if (Threshold.RecordsBeforeWayOut.IsExceeded(++_tried, records)) return GiveUp(other);
+            if (Threshold.RecordsBeforeWayOut.IsExceeded(++_tried, records) && MayChangePlan) return GiveUp(other);
         }
     }
 }

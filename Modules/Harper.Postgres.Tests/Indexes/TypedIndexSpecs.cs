@@ -28,6 +28,25 @@ public sealed class TypedIndexSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task A_scan_that_changes_to_an_expression_index_should_lose_no_row()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        await RunAsync(probe, """
+            CREATE TABLE skewed (id int PRIMARY KEY, name text, kind int, rank int NOT NULL);
+            CREATE INDEX ON skewed (lower(name)); CREATE INDEX ON skewed (rank)
+            """);
+        await RunAsync(probe, "INSERT INTO skewed SELECT i, CASE WHEN i = 2 OR i > 1400 THEN 'A' ELSE 'B' END, i % 10, i FROM generate_series(1, 2000) i");
+        foreach (var order in (string[])["id", "rank", "rank, kind"])
+        {
+            foreach (var test in (string[])["= 'a'", "< 'b'"])
+            {
+                var query = $"SELECT id FROM skewed WHERE lower(name) {test} AND kind = 2 ORDER BY {order} LIMIT 2";
+                Assert.Equal(("2; 1402", "1412; 1422"), (await probe.RowsAsync(query), await probe.RowsAsync($"{query} OFFSET 2")));
+            }
+        }
+    }
+
+    [Fact]
     public async Task An_index_should_outlast_changes_of_its_table()
     {
         using var probe = await FilledAsync("draft", "((draft.n * 2) DESC, lower(name))");

@@ -5,7 +5,7 @@ namespace Harper.Core.Search;
 
 /// <summary>
 /// Chooses the cheapest of the plans that give the answer of a search, by estimates from the snapshot that it will read. All of them give the same records in
-/// the same order, so a search may change from one to another.
+/// the same order, so a search may change from one to another. <see cref="ReturnedKeys"/> has the exception.
 /// </summary>
 internal static class CostPlanner
 {
