@@ -9,8 +9,8 @@ using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
-using StatementPart = Harper.Core.Sql.Sharing.StatementPart;
 using Xunit;
+using StatementPart = Harper.Core.Sql.Sharing.StatementPart;
 
 namespace Harper.Tests.Postgres;
 
