@@ -118,6 +118,23 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
         Assert.Equal(Long, await PictureAsync(joined, 100));
     }
 
+    [Fact]
+    public async Task The_copy_to_a_restored_node_should_keep_its_rows_with_blobs()
+    {
+        var prefix = Loopback.TakePrefix();
+        var (a, b) = (await StartAsync(new ClusterNodeOptions(prefix + ".1")), await StartAsync(new ClusterNodeOptions(prefix + ".2")));
+        await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
+        await a.InsertAsync("dog", 2, "plain");
+        string[] contents = [await Life.DrainSpecs.PutBlobAsync(a, "dog", 1), await Life.DrainSpecs.PutBlobAsync(a, "dog", 3)];
+        await Wait.UntilAsync(() => b.Has("dog", 1) && b.Has("dog", 3), "the rows are on both");
+
+        await b.Databases.Find(DatabaseName.Data)!.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Restored()]));
+        b = await RestartAsync(b);
+        await Wait.UntilAsync(() => b.Databases.Find(DatabaseName.Data)!.Engine.Positions.SetBackAt is null, "the copy is complete");
+        Assert.All([1, 2, 3], id => Assert.True(b.Has("dog", id)));
+        Assert.All(contents, digest => Assert.True(Life.DrainSpecs.HasBlob(b, digest)));
+    }
+
     /// <summary>Behind the back of the log.</summary>
     /// <param name="content">Null: it never came.</param>
     private static async Task PutAsync(ClusterNode node, int id, string? content, bool isCopied = false)

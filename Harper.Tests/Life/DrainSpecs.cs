@@ -244,7 +244,7 @@ public sealed class DrainSpecs
 
     /// <summary>Puts a record whose blob lies beside it, as those of an original do.</summary>
     /// <returns>The digest of the content.</returns>
-    private static async Task<string> PutBlobAsync(ClusterNode node, string table, int id)
+    internal static async Task<string> PutBlobAsync(ClusterNode node, string table, int id)
     {
         var (database, content) = (node.Databases.Find(DatabaseName.Data)!, RandomNumberGenerator.GetBytes(300_000));
         var digest = Convert.ToHexStringLower(SHA256.HashData(content));
@@ -260,7 +260,7 @@ public sealed class DrainSpecs
         return digest;
     }
 
-    private static bool HasBlob(ClusterNode node, string digest)
+    internal static bool HasBlob(ClusterNode node, string digest)
     {
         using var view = node.Databases.Find(DatabaseName.Data)!.OpenView();
         return view.ReadBlob(digest, 0) is not null;

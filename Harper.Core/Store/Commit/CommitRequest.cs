@@ -119,6 +119,9 @@ public abstract record CommitRequest
 
         /// <summary>The copy begins or resumes at this cursor, which may be behind the rows that an earlier session has delivered.</summary>
         internal bool IsStart { get; init; }
+
+        /// <summary>The rows that the source has sent, in order, if some of them are committed separately; null: those of <see cref="Changes"/>.</summary>
+        internal List<(TableName Table, Keys.RecordKey Key)>? SentKeys { get; init; }
     }
 
     /// <summary>Rows of a copy that refer to blobs. They are merged once the content is here, which <paramref name="Via"/> sent under its own names.</summary>

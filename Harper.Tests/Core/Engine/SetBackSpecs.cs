@@ -81,6 +81,15 @@ public sealed class SetBackSpecs : IDisposable
     }
 
     [Fact]
+    public void A_table_that_is_excluded_during_the_copy_should_keep_its_other_rows()
+    {
+        Begin();
+        Chunk("k1", Copied(501, Put("k1", ("x", 1))), Copied(502, Put("k2", ("x", 2))));
+        _database.Commit(new CommitRequest.CopyComplete(Cursor("k1") with { Filter = TableFilter.Only([new TableName("zebra")]) }, null));
+        Assert.Equal("id=k3 x=3", _database.Read("k3"));
+    }
+
+    [Fact]
     public void Peers_known_from_before_should_be_copied_from_and_empty_newcomers_not()
     {
         Assert.True(Needs(A, Incarnation, head: 2000));

@@ -87,6 +87,7 @@ internal static class ReceivingCopy
         var (since, copiesNotes) = (dialect.CopiesOldRows ? cursor.Since : null, dialect.CopiesNotes);
         var changes = ImmutableArray.CreateBuilder<CopiedChange>(rows.Sum(row => row.Changes.Length));
         var (dropped, setAside) = (0L, 0L);
+        List<(TableName, RecordKey)>? sentKeys = null;
         (TableName Table, RecordKey Key)? last = step.Copying.LastRow, complete = null;
         foreach (var transaction in rows)
         {
@@ -102,7 +103,10 @@ internal static class ReceivingCopy
                 }
 
                 if (received.Stamp.Version <= since) continue;
-                if (received.Kind is ReceivedKind.Change or ReceivedKind.Message) changes.Add(new CopiedChange(received.Change, received.Stamp));
+                var isInChunk = received.Kind is ReceivedKind.Change or ReceivedKind.Message;
+                if (!isInChunk) sentKeys ??= [.. CopySweep.KeysOf(changes)];
+                if (received.Change.Kind != ChangeKind.Message) sentKeys?.Add(at);
+                if (isInChunk) changes.Add(new CopiedChange(received.Change, received.Stamp));
                 else if (received.Kind == ReceivedKind.Blobs) dialect.OnRowWithBlobs(step, Alone(transaction, received));
                 else
                 {
@@ -118,7 +122,7 @@ internal static class ReceivingCopy
         var measure = step.Copying.Measure?.Seeing(new CopyBeginning(step.Moment.Now, cursor.Rows, cursor.Bytes));
         step.Copying = step.Copying with { Cursor = cursor, LastRow = last, Measure = measure, Snapshot = null };
         ReceivingFigures.OnRows(step, changes.Count, bytes, dropped, setAside);
-        step.Apply(new CommitRequest.CopyChunk(changes.DrainToImmutable(), cursor) { AskedAt = step.Copying.AskedAt }, null, bytes);
+        step.Apply(new CommitRequest.CopyChunk(changes.DrainToImmutable(), cursor) { AskedAt = step.Copying.AskedAt, SentKeys = sentKeys }, null, bytes);
     }
 
     public static void OnSnapshot(ReceivingSteps step, Snapshots.SnapshotProgress progress, long bytes)

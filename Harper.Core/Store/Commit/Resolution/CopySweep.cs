@@ -4,6 +4,7 @@ using Harper.Core.Keys;
 using Harper.Core.Positions;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
 
 namespace Harper.Core.Commit;
 
@@ -21,13 +22,12 @@ internal static class CopySweep
         var state = group.State;
         var (before, last) = (state.LastCopied, state.LastCopied ?? Place(group.Positions.Copy));
         group.OnUndo(() => state.LastCopied = before);
-        if (request is { IsStart: true } or { Cursor.Table: null, Changes.IsEmpty: true }) last = Place(request.Cursor);
+        if (request is { IsStart: true } or { Cursor: { Table: null, Rows: 0 }, Changes.IsEmpty: true }) last = Place(request.Cursor);
         using var rows = state.Store.Cursor(Family.Rows);
         var key = new ByteBuilder(64);
         TableState? table = null;
-        foreach (ref readonly var copied in request.Changes.AsSpan())
+        foreach (var (name, at) in request.SentKeys ?? KeysOf(request.Changes))
         {
-            var (name, at) = (copied.Change.Table, copied.Change.Key);
             if (name == Schema.HiddenTables.Schema) continue;
             if (last is { } same && same.Table == name && same.Key == at) continue;
             if (last is { } other && other.Table != name) RemoveAfter(group, request.Cursor, other, setBackAt);
@@ -46,6 +46,9 @@ internal static class CopySweep
 
         state.LastCopied = last;
     }
+
+    public static IEnumerable<(TableName Table, RecordKey Key)> KeysOf(IEnumerable<CopiedChange> changes) =>
+        changes.Where(copied => copied.Change.Kind != ChangeKind.Message).Select(copied => (copied.Change.Table, copied.Change.Key));
 
     /// <summary>Deletes such rows behind the last copied one, at the end of the copy.</summary>
     public static void End(CommitGroup group, CopyCursor cursor)
@@ -80,5 +83,6 @@ internal static class CopySweep
 
     /// <summary>Returns the vector without origins of which the source lacks changes to this table.</summary>
     private static ImmutableDictionary<NodeName, double> VectorOf(CopyCursor cursor, TableName table) =>
-        cursor.Covers.IsEmpty ? cursor.Vector : cursor.Vector.RemoveRange(cursor.Vector.Keys.Where(origin => !cursor.Brought(origin).Allows(table)));
+        cursor.Covers.IsEmpty && cursor.Copied.Allows(table) ? cursor.Vector
+        : cursor.Vector.RemoveRange(cursor.Vector.Keys.Where(origin => !cursor.Brought(origin).Allows(table)));
 }
