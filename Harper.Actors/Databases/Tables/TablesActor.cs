@@ -24,7 +24,7 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
 
     private readonly DatabaseHandle _database;
     private readonly NodeServices _services;
-    private readonly Dictionary<TableName, (TableDefinition Definition, IActorRef Actor)> _tables = [];
+    private readonly Dictionary<TableName, Child> _tables = [];
     private readonly HashSet<string> _stopping = [];
     private bool _isBuilding;
     private string? _buildFailure;
@@ -68,7 +68,7 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
                 continue;
             }
 
-            _tables[name] = (definition, table.Actor);
+            _tables[name] = new(definition, table.Actor);
             table.Actor.Tell(new TableProtocol.DefinitionChanged(definition));
         }
 
@@ -123,7 +123,7 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
         var name = NodePaths.Escape(definition.Name.Value);
         // The old actor of this name is still stopping. When it has stopped, the catalog is followed again.
         if (_stopping.Contains(name)) return;
-        _tables[definition.Name] = (definition, Context.ActorOf(TableActor.Props(_database, definition, _services), name));
+        _tables[definition.Name] = new(definition, Context.ActorOf(TableActor.Props(_database, definition, _services), name));
     }
 
     private void Stop(TableName name, IActorRef table)
@@ -141,4 +141,6 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
     }
 
     private sealed record NextSlice;
+
+    private sealed record Child(TableDefinition Definition, IActorRef Actor);
 }

@@ -16,7 +16,7 @@ public sealed partial class DatabaseEngine
     /// <summary>The definitions as of a commit that is no older than any which the log has shown.</summary>
     internal StoredTable[] ReadStoredTables()
     {
-        lock (_changing) return [.. _tables.Values];
+        lock (_changing) return [.. _tables];
     }
 
     /// <summary>Only the writer may call this.</summary>

@@ -6,6 +6,7 @@ using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Core.Commit;
@@ -31,7 +32,11 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     /// </summary>
     private readonly Lock _changing = new();
     private volatile DatabaseCatalog _catalog;
-    private volatile ImmutableSortedDictionary<int, Storage.Layout.StoredTable> _tables = ImmutableSortedDictionary<int, Storage.Layout.StoredTable>.Empty;
+
+    /// <summary>A set of references has precompiled code. A dictionary by ID would be compiled at every start.</summary>
+    private volatile ImmutableSortedSet<StoredTable> _tables =
+        ImmutableSortedSet.Create<StoredTable>(Comparer<StoredTable>.Create((one, other) => one.Definition.Id - other.Definition.Id));
+
     private volatile ReplicationPositions _positions;
     private volatile ReplicationPositions? _writing;
     private volatile ReplicationPositions? _shown;
@@ -116,11 +121,11 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     void IDatabaseEngine.Rest() => _state.Store.Rest();
 
     /// <summary>Every table that the database ever had, with the dropped ones.</summary>
-    internal IEnumerable<Storage.Layout.StoredTable> StoredTables => _state.ById.Values.Select(table => table.Stored);
+    internal IEnumerable<StoredTable> StoredTables => _state.ById.Values.Select(table => table.Stored);
 
     IEnumerable<TableState> IDatabaseEngine.TableStates => _state.ById.Values;
 
-    IEnumerable<Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => _tables.Values;
+    IEnumerable<StoredTable> IDatabaseEngine.StoredTables => _tables;
 
     Journal.JournalMark? IDatabaseEngine.Journal => _state.Journal;
 
@@ -407,7 +412,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     private void ListTables(HashSet<TableState>? changed)
     {
         var listed = (changed ?? _state.ById.Values).Where(table => table.IsDropped || !HiddenTables.Has(table.Name));
-        _tables = (changed is null ? _tables.Clear() : _tables).SetItems(listed.Select(table => KeyValuePair.Create(table.Id, table.Stored)));
+        _tables = listed.Aggregate(changed is null ? _tables.Clear() : _tables, (all, table) => all.Remove(table.Stored).Add(table.Stored));
     }
 
     private ImmutableDictionary<TableName, long> RowCounts(DatabaseCatalog? before, HashSet<TableState> changed)
