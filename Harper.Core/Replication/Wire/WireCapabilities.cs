@@ -92,6 +92,9 @@ public static class WireCapabilities
     /// <summary>As the leader, the node grants read leases, and its writes wait for those of earlier leaders (ADR 50).</summary>
     internal const string ReadLeases = "read-leases-1";
 
+    /// <summary>The node runs version 0.5.0 or later. One capability covers all protocol additions of a release.</summary>
+    internal const string Release5 = "release-0.5";
+
     /// <summary>Only some nodes say this: while it is attached, the node keeps every record of spread tables.</summary>
     internal const string KeepsAll = "keeps-all";
 
@@ -105,6 +108,6 @@ public static class WireCapabilities
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
         TypedPushdown,
         Schemas, PersonRoles, ReplicaRole, OnlineSchemas, ExtendedSchemas,
-        WriteIntents, TableRenames, ReadLeases,
+        WriteIntents, TableRenames, ReadLeases, Release5,
     ];
 }
