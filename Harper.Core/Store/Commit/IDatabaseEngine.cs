@@ -183,6 +183,9 @@ public sealed record EngineStatistics(
     /// <summary>True when rows may refer to blobs whose content is stored here.</summary>
     public bool HasBlobs { get; init; }
 
+    /// <summary>The number of blob contents that rows refer to and that this node lacks.</summary>
+    internal long MissingBlobs { get; init; }
+
     /// <summary>How many changes came by copies and comparisons since the start. The log does not show them.</summary>
     public long MergedChanges { get; init; }
 

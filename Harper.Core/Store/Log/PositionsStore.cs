@@ -54,6 +54,10 @@ internal static class PositionsStore
             Put(batch, MetaKind.ReceiptsFrom, key, value, to => WriteVector(to, vector));
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
+        if (!ReferenceEquals(before?.Missing, after.Missing)) WriteMissing(batch, after.Missing, key, value);
+        if ((before?.MayHaveLostRows ?? false) == after.MayHaveLostRows) return;
+        if (after.MayHaveLostRows) Put(batch, MetaKind.MayHaveLostRows, key, value, static to => to.Byte(1));
+        else batch.Delete(Family.Meta, [(byte)MetaKind.MayHaveLostRows]);
     }
 
     /// <summary>Whether the head was last written by an earlier version.</summary>
@@ -101,6 +105,8 @@ internal static class PositionsStore
             MetaKind.GivenWhole => positions with { GivenWhole = positions.GivenWhole.SetItem(origins.Name(origin), ReadParts(ref parser)) },
             MetaKind.LeftOut => positions with { LeftOut = positions.LeftOut.SetItem(origins.Name(origin), ReadNames(ref parser)) },
             MetaKind.ReceiptsFrom => positions with { ReceiptsFrom = ReadVector(ref parser) },
+            MetaKind.MissingRows => positions with { Missing = ReadMissing(ref parser) },
+            MetaKind.MayHaveLostRows => positions with { MayHaveLostRows = true },
             MetaKind.Copy => positions with { Copy = ReadCopy(ref parser) },
             MetaKind.Rest => positions with { Rest = new CopyRest(new NodeName(parser.Name()), parser.Double(), ReadVector(ref parser)) },
             _ => positions,
@@ -160,6 +166,7 @@ internal static class PositionsStore
         WriteFilter(value, copy.Filter);
         value.Double(copy.Since ?? 0).Byte(copy.IsPartial ? (byte)1 : (byte)0).Number(copy.Covers.Count);
         foreach (var (origin, tables) in copy.Covers) WriteFilter(value.Text(origin.Value), tables);
+        value.Byte((byte)copy.SourceLacks);
         MetaKeys.Put(batch, key.Written, value);
     }
 
@@ -181,6 +188,7 @@ internal static class PositionsStore
         {
             Filter = ReadFilter(ref parser), Since = parser.Double() is > 0 and var since ? since : null, IsPartial = parser.Left > 0 && parser.Byte() != 0,
             Covers = ReadCovers(ref parser),
+            SourceLacks = parser.Left > 0 ? (MissingCause)parser.Byte() : MissingCause.None,
         };
     }
 
@@ -208,6 +216,23 @@ internal static class PositionsStore
         WriteVector(value.Clear().Text(rest.Source.Value).Double(rest.Head), rest.Vector);
         MetaKeys.Put(batch, key.Written, value);
     }
+
+    private static void WriteMissing(IStoreBatch batch, MissingRows? missing, ByteBuilder key, ByteBuilder value)
+    {
+        MetaKeys.Write(key.Clear(), MetaKind.MissingRows);
+        if (missing is null)
+        {
+            batch.Delete(Family.Meta, key.Written);
+            return;
+        }
+
+        WriteFilter(value.Clear().Byte((byte)missing.Cause), missing.Tables);
+        WriteNames(value.Double(missing.Since), missing.Merged);
+        MetaKeys.Put(batch, key.Written, value);
+    }
+
+    private static MissingRows ReadMissing(ref ByteParser parser) =>
+        new((MissingCause)parser.Byte(), ReadFilter(ref parser), parser.Double()) { Merged = ReadNames(ref parser) };
 
     public static void WriteVector(ByteBuilder to, ImmutableDictionary<NodeName, double> vector)
     {

@@ -51,6 +51,7 @@ internal static class SnapshotContents
         MetaKind.Format or MetaKind.Origin or MetaKind.LogBytes or MetaKind.Incarnation or MetaKind.Head => MetaScope.Database,
         MetaKind.Table or MetaKind.Shape or MetaKind.RowCount or MetaKind.Survey or MetaKind.FormerValues or MetaKind.IndexBuilds => MetaScope.Table,
         >= MetaKind.HasHistory and <= MetaKind.Settled => MetaScope.Node,
+        MetaKind.MissingRows or MetaKind.MayHaveLostRows => MetaScope.Node,
         >= MetaKind.RowFilter and <= MetaKind.ReceiptsFrom => MetaScope.Node,
         (>= MetaKind.Seeded and <= MetaKind.SeenRuns) or MetaKind.Disguised => MetaScope.Node,
         _ => MetaScope.Unknown,

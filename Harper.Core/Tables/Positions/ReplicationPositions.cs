@@ -45,6 +45,12 @@ public sealed record CopyCursor(
     /// </summary>
     public bool IsBehindClaim { get; init; }
 
+    /// <summary>Why a source of this copy lacks rows itself.</summary>
+    internal MissingCause SourceLacks { get; init; }
+
+    /// <summary>Whether a row that the source's vector covers, and that the copy lacks, was deleted.</summary>
+    internal bool ShowsDeletes => SourceLacks <= MissingCause.Restore;
+
     /// <summary>The tables whose rows are copied.</summary>
     public TableFilter Copied => IsPartial ? Filter.And(Only) : Filter;
 
@@ -237,6 +243,12 @@ public sealed record ReplicationPositions
     /// was deleted since, as in a database that was set back.
     /// </summary>
     internal double? SeededAt { get; init; }
+
+    /// <summary>Null: the replica knows of no rows that it lacks. <see cref="ReplicaState"/> decides what follows from it.</summary>
+    internal MissingRows? Missing { get; init; }
+
+    /// <summary>A repair found no complete replica to copy from, and no operator has acknowledged that yet.</summary>
+    internal bool MayHaveLostRows { get; init; }
 
     public TableFilter CoveredOf(NodeName origin) => Covers.GetValueOrDefault(origin, TableFilter.All);
 

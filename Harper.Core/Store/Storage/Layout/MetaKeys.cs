@@ -48,6 +48,9 @@ internal enum MetaKind : byte
     Disguised = 70,
     FormerValues,
     IndexBuilds = 80,
+
+    MissingRows = 90,
+    MayHaveLostRows,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

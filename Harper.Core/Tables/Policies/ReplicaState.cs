@@ -1,0 +1,103 @@
+using Harper.Core.Agreement;
+using Harper.Core.Membership;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Positions;
+
+/// <summary>What a caller wants of a replica.</summary>
+internal enum ReplicaUse
+{
+    /// <summary>Answer a read that may be stale. Without a table: any such read.</summary>
+    Read,
+
+    /// <summary>Answer a linearizable read, once the replica has applied the leader's last commit.</summary>
+    ReadCurrent,
+
+    /// <summary>Conclude from an absent row that its record does not exist.</summary>
+    TrustAbsence,
+
+    /// <summary>Validate writes as the Raft leader.</summary>
+    Lead,
+
+    /// <summary>Provide a full copy or a backup that counts as complete.</summary>
+    Copy,
+
+    /// <summary>Count as a full replica, for a consistency check or before another node stops or leaves.</summary>
+    Count,
+}
+
+/// <summary>What keeps a replica from a use.</summary>
+internal enum ReplicaGap
+{
+    None,
+
+    /// <summary>Rows are missing. <see cref="ReplicationPositions.Missing"/> has the cause.</summary>
+    Rows,
+
+    /// <summary>A full copy is in progress, so the rows may show parts of transactions.</summary>
+    Commits,
+
+    /// <summary>Rows refer to blobs whose contents are missing.</summary>
+    Blobs,
+}
+
+/// <summary>What a replica of a database knows that it lacks, and the one decision that follows from it (ADR 60).</summary>
+/// <param name="MissingBlobs">The number of blob contents that rows refer to and that the replica lacks.</param>
+internal readonly record struct ReplicaState(ReplicationPositions Positions, long MissingBlobs = 0)
+{
+    public bool Allows(ReplicaUse use, TableDefinition? table = null) => GapFor(use, table) == ReplicaGap.None;
+
+    /// <param name="table">Null: the question is about the whole database.</param>
+    public ReplicaGap GapFor(ReplicaUse use, TableDefinition? table = null)
+    {
+        if (Positions.Missing is { } missing && LacksRows(missing, use, table)) return ReplicaGap.Rows;
+        if (Positions is not { Copy: null, Rest: null } && LacksCommits(use, table)) return ReplicaGap.Commits;
+
+        // An edge also receives rows out of order without a copy, such as one that enters its filter.
+        if (use == ReplicaUse.ReadCurrent && Positions.ReceivesFilteredRows && HasRowsAheadOfRaft()) return ReplicaGap.Commits;
+        return MissingBlobs > 0 && use == ReplicaUse.Count ? ReplicaGap.Blobs : ReplicaGap.None;
+    }
+
+    private static bool LacksRows(MissingRows missing, ReplicaUse use, TableDefinition? table)
+    {
+        if (table is not null && !(IsFilledByCopy(table) && missing.Tables.Allows(table.Name))) return false;
+        return use switch
+        {
+            ReplicaUse.Read => missing.Cause > MissingCause.Behind,
+
+            // If only some tables are missing, each read of one of them is refused by itself.
+            ReplicaUse.ReadCurrent => missing.Cause > MissingCause.Behind && (table is not null || missing.Tables == TableFilter.All),
+
+            // After any other cause, the version vector shows whether the leader has all commits.
+            ReplicaUse.Lead => missing.Cause == MissingCause.Repair,
+            ReplicaUse.Copy => missing.Cause >= MissingCause.Restore,
+            _ => true,
+        };
+    }
+
+    /// <summary>No peer has the rows of a local table, and the replicas of a fully sharded table track their shares themselves (rule 43).</summary>
+    private static bool IsFilledByCopy(TableDefinition table) => table is { Replicate: not false, IsRouted: false } and not { IsPending: true, Id: 0 };
+
+    private bool LacksCommits(ReplicaUse use, TableDefinition? table) => use switch
+    {
+        ReplicaUse.Read => table is { IsAgreed: true } && HasRowsAheadOfRaft(),
+        ReplicaUse.ReadCurrent => HasRowsAheadOfRaft() || CopiesSkippedCommits(),
+        ReplicaUse.Lead => Positions.IsFirstCopyRunning,
+        _ => false,
+    };
+
+    /// <summary>A copy that brings nothing new leaves the rows at one commit, so an established voter keeps serving while it merges.</summary>
+    private bool HasRowsAheadOfRaft() => AgreedOrigin.LatestIn(Positions.Seen) > AgreedOrigin.LatestIn(Positions.Through);
+
+    /// <summary>The vector of a node with a filter has passed over commits that the running copy may still bring.</summary>
+    private bool CopiesSkippedCommits()
+    {
+        if (Positions.Copy is not { } copy) return false;
+        foreach (var (origin, covered) in Positions.Covers)
+        {
+            if (AgreedOrigin.Is(origin) && !covered.Includes(copy.Filter)) return true;
+        }
+
+        return false;
+    }
+}
