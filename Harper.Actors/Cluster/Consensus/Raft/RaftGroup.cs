@@ -37,6 +37,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     private volatile Exception? _failure;
     private volatile bool _wasTakenOut;
     private long _standsBackUntil = -YieldsMs;
+    private long _promisedUntil;
 
     private RaftGroup(NodeName self, VoterLog log, Machines machines, Func<NodeName, VoterLink> linkTo)
         : base(new Timing()) => (_self, Log, Machines, _linkTo) = (self, log, machines, linkTo);
@@ -147,6 +148,13 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
         await _voting.WaitAsync(cancellation).ConfigureAwait(false);
         _voting.Release();
     }
+
+    /// <summary>
+    /// Waits out the lease that this node has promised a leader. Called after the term has advanced, when that leader gets no further promise.
+    /// The library checks its own timer before it takes its lock, and so misses a heartbeat that waits there behind a slow disk.
+    /// </summary>
+    public Task WaitForPromiseAsync(CancellationToken cancellation) =>
+        Task.Delay((int)Math.Max(0, Volatile.Read(ref _promisedUntil) - Environment.TickCount64), cancellation);
 
     /// <summary>Adds or removes one voter, if <paramref name="next"/> asks for that. Returns whether it did.</summary>
     public async Task<bool> ChangeVotersAsync(Leadership lead, Func<ImmutableArray<Voter>, ImmutableArray<Voter>?> next, CancellationToken cancellation)
@@ -274,6 +282,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
             Trail.Candidate = candidate;
             if (isTransfer) Timestamp.VolatileWrite(ref Timers.LeaderHeardAt(this), new Timestamp(TimeSpan.FromTicks(1)));
             var vote = await VoteAsync(id, term, lastIndex, lastTerm, 0, CancellationToken.None).ConfigureAwait(false);
+            if (vote.Value && !isTransfer) await WaitForPromiseAsync(LifecycleToken).ConfigureAwait(false);
             to.Long(vote.Term).Flag(vote.Value);
         }
         finally
@@ -293,6 +302,12 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
             (entries, before, beforeTerm) = (entries[(int)Math.Min(entries.Length, first.Index - before)..], first.Index, first.Term);
         // Each part of a long message has the leader's whole index, and what this log holds behind the part may be stale.
         committed = Math.Min(committed, before + entries.Length);
+        // Recorded first, so that any vote that the library grants after this append sees the promise.
+        if (term >= Log.Term)
+        {
+            lock (_lock) _promisedUntil = Environment.TickCount64 + Election.LowerValue;
+        }
+
         var result = await AppendEntriesAsync(
             RaftVoter.IdOf(leader), term, new LogEntryProducer<LogEntry>(entries), before, beforeTerm, committed, 0, CancellationToken.None)
             .ConfigureAwait(false);

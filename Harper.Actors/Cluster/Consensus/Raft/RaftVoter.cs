@@ -73,6 +73,7 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     {
         if (!IsRemote) return new() { Term = term, Value = true };
         var isSuccessor = group.IsSuccessorIn(term);
+        if (!isSuccessor) await group.WaitForPromiseAsync(token).ConfigureAwait(false);
         var answer = await CallAsync(VoterCall.Vote, 0, to => to.Long(term).Long(lastLogIndex).Long(lastLogTerm).Flag(isSuccessor), token)
             .ConfigureAwait(false);
         return new() { Term = answer.Long(), Value = answer.Flag() };
