@@ -13,6 +13,7 @@ using Harper.Actors.Operations.Overview;
 using Harper.Actors.Operations.Verification;
 using Harper.Actors.Peers;
 using Harper.Actors.Peers.Links;
+using Harper.Actors.Peers.Tunnels;
 using Harper.Actors.Residency;
 using Harper.Actors.Subscriptions;
 using Harper.Actors.Transport;
@@ -91,6 +92,7 @@ public sealed class ClusterFeature
     private readonly ClusterParts _parts;
     private readonly CallSockets _sockets = new();
     private readonly PrivateTransport? _private;
+    private readonly TunnelTransport? _tunnels;
     private readonly HubTransport _transport;
     private readonly LeafTroubles? _leaf;
     private readonly PeerCalls _calls;
@@ -107,6 +109,14 @@ public sealed class ClusterFeature
         _parts = parts;
         View = parts.View ?? new MembershipView(parts.Membership);
         if (View.Settings.HasNetworks) _private = new PrivateTransport(parts.Transport, View, parts.Loggers.CreateLogger<PrivateTransport>());
+        if (parts.Transport is WebSocketTransport sockets)
+        {
+            _tunnels = new TunnelTransport(Direct, View, parts.Sockets) { Sockets = sockets, IsEnabled = parts.FailOver };
+            Tunnels = new TunnelServer(_tunnels, View, Board, _sockets) { Door = new(View, parts.Certificates?.Tls.Live), Private = _private };
+            Tunnels.Door.Open(Tunnels.ServeAsync);
+            AddAlarms(_tunnels.Alarms);
+        }
+
         _transport = new HubTransport(
             Direct, View, Board, _sockets, leaf => _acceptor!.Peers?.Tell(new PeerProtocol.LeafArrived(leaf), Akka.Actor.ActorRefs.NoSender));
         Leaves = new ControlDoor(View, parts.Certificates?.Tls.Live);
@@ -153,8 +163,11 @@ public sealed class ClusterFeature
 
     public IPeerAcceptor Acceptor => _acceptor;
 
-    /// <summary>Opens sockets to nodes that listen, at the best of their addresses.</summary>
-    internal IPeerTransport Direct => _private ?? _parts.Transport;
+    /// <summary>Opens sockets to nodes that listen, on the best route that works.</summary>
+    internal IPeerTransport Direct => _tunnels ?? _private ?? _parts.Transport;
+
+    /// <summary>Null: the transport cannot carry tunnels.</summary>
+    internal TunnelServer? Tunnels { get; }
 
     /// <summary>Takes the sockets to <see cref="LeafLine.Path"/>.</summary>
     internal ControlDoor Leaves { get; }
@@ -321,6 +334,7 @@ public sealed class ClusterFeature
         Databases = databases,
         Transport = _transport,
         Leaf = _leaf,
+        Tunnels = _tunnels,
         Private = _private,
         Board = Board,
         Clock = _parts.Clock,
@@ -342,7 +356,11 @@ public sealed class ClusterFeature
             Self = View.Settings.Self,
             Confirmations = Confirmations,
             Spread = Spread,
-            Met = Consensus.Met,
+            Met = (peer, name) =>
+            {
+                Consensus.Met(peer, name);
+                _tunnels?.Met(peer, name);
+            },
             Votes = Consensus.Votes,
             Traits = () => View.Settings.KeepsAll ? [WireCapabilities.KeepsAll, .. Consensus.Traits] : Consensus.Traits,
             NodeId = _parts.NodeId,

@@ -351,6 +351,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         {
             Voters = node.Cluster.Consensus.Acceptor,
             Leaves = node.Cluster.Leaves,
+            Tunnels = node.Cluster.Tunnels,
             Authority = node.Cluster.JoinTokens.AuthorityPem,
             Seed = _asSeed!,
             Proof = new SeedProof(

@@ -2,6 +2,7 @@ using Harper.Actors.Cluster;
 using Harper.Actors.Consensus;
 using Harper.Actors.ControlPlane;
 using Harper.Actors.Peers;
+using Harper.Actors.Peers.Tunnels;
 using Harper.Actors.Transport;
 using Harper.Core.Membership;
 using Harper.Host.Composition;
@@ -26,6 +27,8 @@ internal sealed class ReplicationEndpoint(
 
     /// <summary>Takes the sockets that leaves keep ready for this node.</summary>
     public IControlAcceptor? Leaves { get; init; }
+
+    public TunnelServer? Tunnels { get; init; }
 
     /// <summary>The certificate of this node's authority; null: it has none of its own.</summary>
     public Func<string?> Authority { get; init; } = () => null;
@@ -65,6 +68,18 @@ internal sealed class ReplicationEndpoint(
         }
         var secure = context.Features.Get<ShownCertificateFeature>();
         var origin = new SocketOrigin(context.Connection.RemoteIpAddress!, secure is not null, secure?.Shown);
+        if (context.Request.Headers.TryGetValue(WebSocketTransport.ForwardedFor, out var source))
+        {
+            if (Tunnels?.ForwardedOrigin(origin, source.ToString()) is not { } forwarded)
+            {
+                context.Response.StatusCode = StatusCodes.Status403Forbidden;
+                return;
+            }
+
+            origin = forwarded;
+            context.Response.Headers[WebSocketTransport.ForwardedFor] = source;
+        }
+
         var authorization = context.Request.Headers.Authorization.ToString();
         var socket = await WebSocketTransport.AcceptAsync(context, settings).ConfigureAwait(false);
         await using (socket.ConfigureAwait(false))
@@ -72,6 +87,8 @@ internal sealed class ReplicationEndpoint(
             if (control is not null && context.Request.Path == ControlAddress.Path) await control.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
             else if (Voters is not null && context.Request.Path == Fellows.Path) await Voters.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
             else if (Leaves is not null && context.Request.Path == LeafLine.Path) await Leaves.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
+            else if (Tunnels is not null && context.Request.Path == TunnelRequest.Path)
+                await Tunnels.Door.AcceptAsync(socket, origin, stopping).ConfigureAwait(false);
             else await acceptor.AcceptAsync(socket, origin, authorization.Length == 0 ? null : authorization, stopping).ConfigureAwait(false);
         }
     }

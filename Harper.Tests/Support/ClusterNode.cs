@@ -303,7 +303,7 @@ public sealed class ClusterNode : IAsyncDisposable
                 socket, new SocketOrigin(dial.LocalAddress ?? IPAddress.Loopback), dial.Headers.FirstOrDefault(header => header.Key == "Authorization").Value, _stopping.Token));
             return;
         }
-        var endpoint = new ReplicationEndpoint(_cluster.Acceptor, _control?.Acceptor, sockets, _stopping.Token) { Leaves = _cluster.Leaves };
+        var endpoint = new ReplicationEndpoint(_cluster.Acceptor, _control?.Acceptor, sockets, _stopping.Token) { Leaves = _cluster.Leaves, Tunnels = _cluster.Tunnels };
         _listener = await HttpListener.StartAsync(
             new HttpListenerOptions("replication.port", new ListenAddress(Name, 9933))
             {

@@ -16,6 +16,8 @@ internal sealed class CuttableLinks : IAsyncDisposable
     private readonly List<TcpListener> _listeners = [];
     private readonly ConcurrentDictionary<Socket, (string Low, string High)> _open = new();
     private readonly ConcurrentDictionary<(string Low, string High), bool> _cut = new();
+    private readonly ConcurrentDictionary<(string From, string To), TaskCompletionSource> _dropped = new();
+    private readonly ConcurrentDictionary<Socket, bool> _forgotten = new();
     private readonly List<Task> _running = [];
     private TaskCompletionSource _go = new();
     private long _left = long.MaxValue;
@@ -43,7 +45,22 @@ internal sealed class CuttableLinks : IAsyncDisposable
             if (between == pair) socket.Dispose();
     }
 
-    public void Mend(string one, string other) => _cut.TryRemove(Pair(one, other), out _);
+    /// <summary>No bytes pass in one direction until <see cref="Mend"/>, and neither end is told.</summary>
+    public void Drop(string from, string to) => _dropped.TryAdd((from, to), new(TaskCreationOptions.RunContinuationsAsynchronously));
+
+    /// <summary>The open connections fall silent for good and new ones work, as when a firewall loses its state.</summary>
+    public void Forget(string one, string other)
+    {
+        foreach (var (socket, between) in _open)
+            if (between == Pair(one, other)) _forgotten[socket] = true;
+    }
+
+    public void Mend(string one, string other)
+    {
+        _cut.TryRemove(Pair(one, other), out _);
+        foreach (var direction in new[] { (one, other), (other, one) })
+            if (_dropped.TryRemove(direction, out var dropped)) dropped.SetResult();
+    }
 
     /// <summary>Nothing passes any more, between whomever, once so many bytes have passed from now on; nothing breaks.</summary>
     public void HoldAfter(long bytes)
@@ -100,7 +117,7 @@ internal sealed class CuttableLinks : IAsyncDisposable
             from.NoDelay = to.NoDelay = true;
             to.Bind(new IPEndPoint(who, 0));
             await to.ConnectAsync(IPAddress.Parse(address), ReplicationPort, _stopping.Token);
-            await Task.WhenAny(PumpAsync(from, to, pair), PumpAsync(to, from, pair));
+            await Task.WhenAny(PumpAsync(from, to, (who.ToString(), address)), PumpAsync(to, from, (address, who.ToString())));
         }
         catch (Exception broken) when (broken is OperationCanceledException or SocketException or ObjectDisposedException)
         {
@@ -113,7 +130,7 @@ internal sealed class CuttableLinks : IAsyncDisposable
         }
     }
 
-    private async Task PumpAsync(Socket from, Socket to, (string Low, string High) pair)
+    private async Task PumpAsync(Socket from, Socket to, (string From, string To) direction)
     {
         var buffer = new byte[64 * 1024];
         var delayed = Task.CompletedTask;
@@ -121,17 +138,23 @@ internal sealed class CuttableLinks : IAsyncDisposable
         {
             while (await from.ReceiveAsync(buffer, _stopping.Token) is var count and > 0)
             {
-                if (Interlocked.Add(ref _left, -count) < 0 || _silenced == pair.Low || _silenced == pair.High) await HeldAsync();
+                if (Interlocked.Add(ref _left, -count) < 0 || _silenced == direction.From || _silenced == direction.To) await HeldAsync();
+                await PassAsync();
                 if (RoundTripMs > 0 || !delayed.IsCompletedSuccessfully) delayed = SendLateAsync(delayed, to, buffer[..count]);
                 else await SendAsync(to, buffer.AsMemory(0, count));
             }
 
+            await PassAsync();
             await delayed;
         }
         catch (Exception broken) when (broken is OperationCanceledException or SocketException or ObjectDisposedException)
         {
             // The other end is told by the socket that closes.
         }
+
+        Task PassAsync() => _forgotten.ContainsKey(from)
+            ? Wait.ForeverAsync(_stopping.Token)
+            : _dropped.GetValueOrDefault(direction)?.Task.WaitAsync(_stopping.Token) ?? Task.CompletedTask;
     }
 
     private async Task SendLateAsync(Task earlier, Socket to, byte[] bytes)

@@ -40,7 +40,9 @@ internal static class ConsensusReport
             : "Bring them back, or give their new addresses with move_node. If they are lost for good, use remove_node and then reset_consensus";
         var missing = voters.Where(voter => !keeper.IsReachable(voter)).Select(voter =>
             $"{voter.Name} ({(voter.Name == keeper.Self ? null : keeper.Fellows.LinkTo(voter.Name).Trouble) ?? "it has lost its log"})").ToList();
-        return voters.Length - missing.Count > voters.Length / 2 ? "the voters are electing a leader"
+        if (missing.Count == 0) return "the voters are electing a leader";
+        return voters.Length - missing.Count > voters.Length / 2
+            ? $"this node cannot reach {string.Join(", ", missing)}: either the leader is there, or the voters are electing a leader"
             : $"there is no majority: this node reaches {voters.Length - missing.Count} of {voters.Length} voters, and not {string.Join(", ", missing)}. "
                 + remedy;
     }

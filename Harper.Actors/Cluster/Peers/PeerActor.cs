@@ -241,7 +241,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         var dial = new PeerDial(
             new Uri(_plan.Url!), PeerDial.LocalAddressOf(_services.Self.Value), _services.HeadersFor(_plan.Peer), _services.DialDeadline, _services.Sockets)
         {
-            Peer = _plan.Peer, BringsData = !database.Name.IsSystem,
+            Peer = _plan.Peer, BringsData = !database.Name.IsSystem, Replicates = true,
         };
         var name = database.Name;
         PeerDialling.OpenAsync(_services.Transport, dial, _stopping.Token)

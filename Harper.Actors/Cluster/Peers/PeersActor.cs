@@ -4,6 +4,7 @@ using Harper.Actors.Describe;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
 using Harper.Actors.Peers.Links;
+using Harper.Actors.Peers.Tunnels;
 using Harper.Actors.Residency;
 using Harper.Actors.Subscriptions;
 using Harper.Actors.Transport;
@@ -46,6 +47,7 @@ public sealed class PeersActor : DescribedActor
         Context.ActorOf(OwnWritesActor.Props(services), OwnWritesActor.ActorName);
         if (services.Leaf is { } leaf) Context.ActorOf(LeafActor.Props(services, acceptor, leaf), LeafActor.ActorName);
         if (services.Private is { } transport) Context.ActorOf(PrivatePathsActor.Props(services, transport), PrivatePathsActor.ActorName);
+        if (services.Tunnels is { IsEnabled: true } tunnels) Context.ActorOf(LinkMonitorActor.Props(services, tunnels), LinkMonitorActor.ActorName);
         Receive<PeerProtocol.LeafArrived>(arrived => _peers.GetValueOrDefault(arrived.Leaf)?.Tell(PeerProtocol.DialNow.Instance));
         Receive<PlanMoved>(_ => Follow(services.View.Current.Plan));
         Receive<PeerProtocol.SocketAccepted>(OnAccepted);

@@ -43,6 +43,9 @@ public sealed record PeersServices
     /// <summary>What lies below <see cref="Transport"/>, for the PrivatePathsActor. Null: this node is in no private network.</summary>
     internal Links.PrivateTransport? Private { get; init; }
 
+    /// <summary>For the LinkMonitorActor. Null: failed links are not tunneled.</summary>
+    internal Tunnels.TunnelTransport? Tunnels { get; init; }
+
     /// <summary>Says how the actors of connections are made, given the coordinator.</summary>
     public required Func<IActorRef, PeerConnections> Connections { get; init; }
 

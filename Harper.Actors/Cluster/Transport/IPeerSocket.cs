@@ -48,5 +48,8 @@ public interface IPeerSocket : IAsyncDisposable
     /// <summary>The shortest round trip of all pings so far.</summary>
     internal TimeSpan? ShortestLatency => Latency;
 
+    /// <summary>The route to the peer has changed, and this socket will soon be closed. New requests belong on a new one.</summary>
+    internal bool IsSuperseded => false;
+
     PeerTraffic Traffic { get; }
 }

@@ -31,6 +31,9 @@ public sealed record PeerDial(
     /// <summary>Transactions of users will come over this socket, so it is worth a thread of its own.</summary>
     internal bool BringsData { get; init; }
 
+    /// <summary>The socket is for a replication session.</summary>
+    internal bool Replicates { get; init; }
+
     /// <summary>The socket ends with the answer to a call, so it is never closed for a better address.</summary>
     internal bool IsForOneCall { get; init; }
 

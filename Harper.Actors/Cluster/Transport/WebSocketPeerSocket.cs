@@ -20,6 +20,9 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     /// <summary>A node that has just started answers late. So a peer that seems far is pinged again at once, this many times.</summary>
     private const int FirstPings = 8;
 
+    /// <summary>Longer than a request to the Raft leader may take.</summary>
+    private static readonly TimeSpan SupersededLifetime = TimeSpan.FromSeconds(12);
+
     private readonly WebSocket _socket;
     private readonly PeerStream _stream;
     private readonly ThreadStream? _below;
@@ -32,12 +35,13 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     private readonly Timer _clock;
     private readonly Task _writing;
     private readonly long _opened = Environment.TickCount64;
-    private long _nextPing;
+    private long _nextPing, _lastPong;
+    private Task _extraPing = Task.CompletedTask;
     private long _latency = -1, _shortest = long.MaxValue;
     private int _pingsAgain;
     private long _bytesReceived, _bytesSent, _messagesReceived, _messagesSent;
     private volatile bool _identified;
-    private volatile bool _receiving, _pings;
+    private volatile bool _receiving, _pings, _isSuperseded;
     private PeerClose? _closing, _told, _refusal;
 
     private WebSocketPeerSocket(Stream inner, bool dialled, string description, PeerSocketSettings settings, ThreadStream? below)
@@ -71,6 +75,14 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     public TimeSpan? Latency => Volatile.Read(ref _latency) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
 
     TimeSpan? IPeerSocket.ShortestLatency => Volatile.Read(ref _shortest) is < long.MaxValue and var ticks ? TimeSpan.FromTicks(ticks) : null;
+
+    bool IPeerSocket.IsSuperseded => _isSuperseded;
+
+    /// <summary>By <see cref="Environment.TickCount64"/>; 0 before the first pong.</summary>
+    public long LastPongTicks => Volatile.Read(ref _lastPong);
+
+    /// <summary>How long this end has been listening without receiving a byte.</summary>
+    public TimeSpan Silence => _receiving && _below is not { IsOnErrand: true } ? Since(_stream.LastReadTicks) : TimeSpan.Zero;
 
     public PeerTraffic Traffic => new(
         Volatile.Read(ref _bytesReceived), Volatile.Read(ref _bytesSent), Volatile.Read(ref _messagesReceived), Volatile.Read(ref _messagesSent),
@@ -134,6 +146,31 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     {
         _pings = true;
         _clock.Change(0, Timeout.Infinite);
+    }
+
+    /// <summary>Pings now, unless the last such ping is still waiting to be written.</summary>
+    public void Ping()
+    {
+        if (_extraPing.IsCompleted) _extraPing = PingAsync();
+    }
+
+    /// <summary>Ends the socket without waiting for the peer's close.</summary>
+    public void Abort(string reason) => End(new PeerClose(PeerClose.Abnormal, reason));
+
+    public async Task AbortUnlessHeardAsync(TimeSpan timeout)
+    {
+        var pingedAt = Environment.TickCount64;
+        Ping();
+        await Task.Delay(timeout);
+        if (Silence > TimeSpan.Zero && _stream.LastReadTicks < pingedAt) Abort("it is silent, although the peer answers on other connections");
+    }
+
+    /// <summary>Closes the socket after the requests on it have had time to finish.</summary>
+    public async Task SupersedeAsync()
+    {
+        _isSuperseded = true;
+        await Task.Delay(SupersededLifetime, _stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!Ended.IsCompleted) await CloseAsync(new PeerClose(PeerClose.GoingAway, "moving to another route"));
     }
 
     public void Refused(PeerClose close) => _refusal = close;
@@ -290,6 +327,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     {
         var elapsed = Stopwatch.GetElapsedTime((long)mark);
         if (elapsed < TimeSpan.Zero || elapsed >= TimeSpan.FromHours(1)) return;
+        Volatile.Write(ref _lastPong, Environment.TickCount64);
         Volatile.Write(ref _latency, elapsed.Ticks);
         if (elapsed.Ticks < _shortest) Volatile.Write(ref _shortest, elapsed.Ticks);
         if (!_pings || _pingsAgain >= FirstPings || TimeSpan.FromTicks(_shortest).TotalMilliseconds < Core.Links.LinkWindow.FarMs) return;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using Harper.Actors.Platforms;
+using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -19,6 +20,9 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
     /// <summary>How many sockets may be a <see cref="ThreadStream"/>. Further ones share the pool.</summary>
     internal const int OwnThreads = 16;
 
+    /// <summary>Names the source of a relayed connection without TLS. The target repeats it, to show that it has understood.</summary>
+    internal const string ForwardedFor = "Harper-Forwarded-For";
+
     private readonly SemaphoreSlim _threads = new(Platform.Current.ShutdownWakesReaders ? OwnThreads : 0);
 
     public async Task<IPeerSocket> DialAsync(PeerDial dial, CancellationToken cancellation)
@@ -26,12 +30,48 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
         if (dial.Url.Scheme == "wss" && tls is null)
             throw new PeerTransportException(PeerTransportFailure.Unsupported, $"{dial.Url} asks for TLS, and this node has no certificates");
         if (dial.Url.Scheme is not ("ws" or "wss")) throw new PeerTransportException(PeerTransportFailure.Unsupported, $"{dial.Url} is no ws:// or wss:// address");
+        return await WithDeadlineAsync(dial, ConnectAndOpenAsync, cancellation);
+
+        async Task<IPeerSocket> ConnectAndOpenAsync(CancellationToken deadline)
+        {
+            var plain = await ConnectAsync(dial, deadline);
+            return await (dial.Url.Scheme == "ws" ? OpenAsync(plain, plain, dial, deadline) : OpenSecureAsync(tls!, plain, dial, deadline));
+        }
+    }
+
+    /// <summary>
+    /// A relay's connection to the target of a tunnel. The source opens TLS over it. Without TLS the target would identify the relay
+    /// by its address, so the relay does the upgrade itself and names the source.
+    /// </summary>
+    internal Task<Stream> ConnectForAsync(NodeName source, PeerDial dial, CancellationToken cancellation) => WithDeadlineAsync(dial, async deadline =>
+    {
+        var connection = await ConnectAsync(dial, deadline);
+        if (dial.Url.Scheme == "wss") return connection;
+        try
+        {
+            using var http = CreateClient(connection);
+            return await UpgradeAsync(http, dial, deadline, source.Value);
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }, cancellation);
+
+    /// <summary>The source's socket over what a relay has opened with <see cref="ConnectForAsync"/>.</summary>
+    internal Task<IPeerSocket> OpenTunneledAsync(Stream tunnel, PeerDial dial, CancellationToken cancellation) => dial.Url.Scheme == "wss"
+        ? OpenSecureAsync(tls ?? throw new NotSupportedException("this node has no certificates"), tunnel, dial, cancellation)
+        : Task.FromResult(WebSocketPeerSocket.Over(tunnel, dialled: true, $"a tunnel to {dial.Url.Authority}", dial.Settings));
+
+    /// <summary>Runs the steps of a dial within its deadline, and reports their failure as a <see cref="PeerTransportException"/>.</summary>
+    internal static async Task<T> WithDeadlineAsync<T>(PeerDial dial, Func<CancellationToken, Task<T>> open, CancellationToken cancellation)
+    {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(dial.Deadline);
         try
         {
-            var plain = await ConnectAsync(dial, deadline.Token);
-            return await (dial.Url.Scheme == "ws" ? OpenAsync(plain, plain, dial, deadline.Token) : OpenSecureAsync(tls!, plain, dial, deadline.Token));
+            return await open(deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -101,10 +141,7 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
     /// </summary>
     private static async Task<IPeerSocket> OpenAsync(Stream connection, Stream plain, PeerDial dial, CancellationToken cancellation)
     {
-        var taken = 0;
-        var http = CreateClient((_, _) => Interlocked.Exchange(ref taken, 1) == 0
-            ? new ValueTask<Stream>(connection)
-            : throw new IOException("the other end closed the connection instead of answering"));
+        var http = CreateClient(connection);
         try
         {
             var description = $"{dial.LocalAddress?.ToString() ?? "any"} to {dial.Address.Authority}";
@@ -120,7 +157,7 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
         }
     }
 
-    private static async Task<Stream> UpgradeAsync(HttpMessageInvoker http, PeerDial dial, CancellationToken cancellation)
+    private static async Task<Stream> UpgradeAsync(HttpMessageInvoker http, PeerDial dial, CancellationToken cancellation, string? source = null)
     {
         var key = WebSocketUpgrade.NewKey();
         using var request = new HttpRequestMessage(HttpMethod.Get, new UriBuilder(dial.Url) { Scheme = "http", Port = dial.Url.Port }.Uri)
@@ -133,9 +170,10 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
         request.Headers.TryAddWithoutValidation("Sec-WebSocket-Key", key);
         request.Headers.TryAddWithoutValidation("Sec-WebSocket-Protocol", SubProtocol);
         foreach (var (name, value) in dial.Headers) request.Headers.TryAddWithoutValidation(name, value);
+        if (source is not null) request.Headers.TryAddWithoutValidation(ForwardedFor, source);
         var response = await http.SendAsync(request, cancellation);
         if (response.StatusCode == HttpStatusCode.SwitchingProtocols && Has(response, "Sec-WebSocket-Accept", WebSocketUpgrade.AcceptOf(key)) &&
-            Has(response, "Sec-WebSocket-Protocol", SubProtocol))
+            Has(response, "Sec-WebSocket-Protocol", SubProtocol) && (source is null || Has(response, ForwardedFor, source)))
             return await response.Content.ReadAsStreamAsync(cancellation);
         using (response)
         {
@@ -150,10 +188,17 @@ public sealed class WebSocketTransport(IPeerTls? tls = null) : IPeerTransport, I
     private static bool Has(HttpResponseMessage response, string header, string value) =>
         response.Headers.TryGetValues(header, out var values) && values.Contains(value);
 
-    private static HttpMessageInvoker CreateClient(Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect) => new(new SocketsHttpHandler
+    private static HttpMessageInvoker CreateClient(Stream connection)
     {
-        UseProxy = false, UseCookies = false, AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.Zero, ConnectCallback = connect,
-    });
+        var taken = 0;
+        return new(new SocketsHttpHandler
+        {
+            UseProxy = false, UseCookies = false, AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.Zero,
+            ConnectCallback = (_, _) => Interlocked.Exchange(ref taken, 1) == 0
+                ? new ValueTask<Stream>(connection)
+                : throw new IOException("the other end closed the connection instead of answering"),
+        });
+    }
 
     private async Task<Stream> ConnectAsync(PeerDial dial, CancellationToken cancellation)
     {

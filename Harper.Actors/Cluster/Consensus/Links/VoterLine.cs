@@ -24,6 +24,9 @@ internal sealed class VoterLine
     /// <summary>Why the socket has ended; null: it has not.</summary>
     public string? End => _end;
 
+    /// <inheritdoc cref="IPeerSocket.IsSuperseded"/>
+    public bool IsSuperseded => _socket.IsSuperseded;
+
     /// <summary>For how long nothing has come since a call was given up; null: the other side answers.</summary>
     public TimeSpan? Silence => Volatile.Read(ref _silentSince) is var since && since > Volatile.Read(ref _heardAt) ? Stopwatch.GetElapsedTime(since) : null;
 

@@ -32,6 +32,7 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
 
     public Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, TimeSpan patience, CancellationToken cancellation)
     {
+        if (_line is { IsSuperseded: true }) _ = MendAsync(now: false);
         if (_line is { End: null, Silence: null } line) return line.CallAsync(call, bytes, write, patience, cancellation);
         _ = MendAsync(now: false);
         return Task.FromException<Unpacker>(new VoterLinkException(Trouble ?? _failure));
@@ -44,6 +45,7 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
         {
             // A dial that is under way may have greeted before this call, so its word does not count.
             if (Trouble is not null) await MendAsync(now: true).WaitAsync(patience).ConfigureAwait(false);
+            else if (_line is { IsSuperseded: true }) _ = MendAsync(now: false);
             if (_line is not { End: null, Silence: null } line) return Trouble ?? _failure;
             var began = Stopwatch.GetTimestamp();
             await greet(line).ConfigureAwait(false);
@@ -71,7 +73,7 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
 
     private Task MendAsync(bool now)
     {
-        if (_line is { End: null } line)
+        if (_line is { End: null, IsSuperseded: false } line)
         {
             if (!(line.Silence > LongestSilence)) return Task.CompletedTask;
             GiveUpIfSilent();
@@ -79,7 +81,8 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
 
         lock (_lock)
         {
-            if (_closed || _line is { End: null } || !_dialling.IsCompleted || (!now && Stopwatch.GetElapsedTime(_dialledAt) < DialPause)) return _dialling;
+            var isUsable = _line is { End: null, IsSuperseded: false };
+            if (_closed || isUsable || !_dialling.IsCompleted || (!now && Stopwatch.GetElapsedTime(_dialledAt) < DialPause)) return _dialling;
             _dialledAt = Stopwatch.GetTimestamp();
             return _dialling = Task.Run(DialAsync);
         }
@@ -97,7 +100,8 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             line?.Cut(failure.Message);
-            (_failure, _line) = (failure.Message, null);
+            _failure = failure.Message;
+            if (_line is { End: not null }) _line = null;
         }
     }
 }

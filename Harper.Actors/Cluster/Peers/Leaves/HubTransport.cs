@@ -50,7 +50,7 @@ internal sealed class HubTransport(IPeerTransport direct, MembershipView view, P
             var leaf = _leaves.GetOrAdd(name, _ => new Leaf());
             var line = new Line(socket, LeafLine.HearsAsync(socket, LeafLine.Turn, CancellationToken.None));
             owner.Adopt("ready", name.Value, socket, line.Turned);
-            leaf.Lines.Writer.TryWrite(line);
+            leaf.Add(line);
             if (!leaf.HasGivenLately) arrived(name);
             await socket.Ended.ConfigureAwait(false);
             foreach (var removed in view.Current.Records.Removed) _leaves.TryRemove(removed, out _);
@@ -130,6 +130,10 @@ internal sealed class HubTransport(IPeerTransport direct, MembershipView view, P
 
     private sealed class Leaf
     {
+        private static readonly TimeSpan PongTimeout = TimeSpan.FromSeconds(3);
+
+        private readonly List<IPeerSocket> _sockets = [];
+        private Line? _latest;
         private long _givenUntil;
 
         /// <summary>A leaf keeps one socket ready, so an earlier one is dead.</summary>
@@ -139,6 +143,22 @@ internal sealed class HubTransport(IPeerTransport direct, MembershipView view, P
         public bool HasGivenLately => Environment.TickCount64 < Volatile.Read(ref _givenUntil);
 
         public bool IsThere => HasGivenLately || (Lines.Reader.TryPeek(out var line) && !line.Turned.IsCompleted);
+
+        /// <summary>A leaf that replaces an unused socket may have left a failed link, on which its other sockets would stay silent.</summary>
+        public void Add(Line line)
+        {
+            IPeerSocket[] suspects;
+            lock (_sockets)
+            {
+                _sockets.RemoveAll(socket => socket.Ended.IsCompleted);
+                suspects = _latest is { Turned.IsCompleted: false } ? [.. _sockets] : [];
+                _sockets.Add(line.Socket);
+                _latest = line;
+            }
+
+            foreach (var socket in suspects.OfType<WebSocketPeerSocket>()) _ = socket.AbortUnlessHeardAsync(PongTimeout);
+            Lines.Writer.TryWrite(line);
+        }
 
         public void Gives() => Volatile.Write(ref _givenUntil, Environment.TickCount64 + (long)LeafLine.Patience.TotalMilliseconds);
     }

@@ -74,7 +74,8 @@ internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial,
     {
         lock (_dialling)
         {
-            var isUsable = _line is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result.Socket.Ended.IsCompleted: false };
+            var isUsable = _line is { IsCompleted: false }
+                or { IsCompletedSuccessfully: true, Result.Socket: { Ended.IsCompleted: false, IsSuperseded: false } };
             return isUsable ? _line! : _line = Task.Run(OpenAsync);
         }
     }
