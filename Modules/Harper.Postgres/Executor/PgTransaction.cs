@@ -66,6 +66,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>Its level of isolation is fixed.</summary>
     public bool HasQueried { get; private set; }
 
+    /// <summary>Its next query takes the snapshot that all its statements read.</summary>
+    public bool NeedsSnapshot => !HasQueried && Settings.ReadsOneMoment;
+
     /// <summary>It keeps writes, locks or a snapshot, so its client may not be silent for long.</summary>
     public bool HoldsAnything => Pending.HasChanges || Locks.Depth > 0 || Isolation is not null;
 
@@ -153,10 +156,11 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public void ForbidReplay() => _repeated = null;
 
     /// <summary>The first query fixes the level of isolation, and the moment that the higher levels read.</summary>
-    public void NoteQuery()
+    /// <param name="current">The databases that have just caught up. Required if <see cref="NeedsSnapshot"/>.</param>
+    public void NoteQuery(HashSet<DatabaseName>? current)
     {
         if (HasQueried) return;
-        (Isolation, HasQueried) = (PgIsolation.Begin(parts, Settings), true);
+        (Isolation, HasQueried) = (NeedsSnapshot ? new PgIsolation(parts, this, current!) : null, true);
         if (Isolation is not null) _repeated = null;
     }
 

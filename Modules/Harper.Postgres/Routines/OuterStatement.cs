@@ -53,7 +53,8 @@ internal sealed class OuterStatement(PgSession session, CancellationToken cancel
         ReadOnlyMemory<byte>? RowIn(PendingRows pending) => pending.Of(table).Rows.GetValueOrDefault(key)?.Values;
     }
 
-    public async ValueTask<object?> CallAsync(BoundRoutine routine, object?[] arguments, PgContext context, DatabaseName? caughtUp)
+    public async ValueTask<object?> CallAsync(
+        BoundRoutine routine, object?[] arguments, PgContext context, DatabaseName? caughtUp, bool mayBeStale)
     {
         var sequences = context.Sequences as SequenceCalls;
         if (sequences is not null) await sequences.BeforeNestedAsync(cancellation).ConfigureAwait(false);
@@ -68,7 +69,7 @@ internal sealed class OuterStatement(PgSession session, CancellationToken cancel
             using var rows = routine.Declaration.ReturnsSet ? new ResultSet(session.Parts.Data.Memory) : null;
             var call = new RoutineCall(routine, arguments, context, cancellation) { ReturnNext = rows is null ? null : rows.Add };
             var snapshot = routine.Declaration.Volatility == RoutineVolatility.Volatile ? null
-                : new StatementSnapshot((SqlHost)context.Host, context.Pending, caughtUp);
+                : new StatementSnapshot((SqlHost)context.Host, context.Pending, caughtUp, mayBeStale);
             var result = await session.Routines.CallAsync(call, snapshot).ConfigureAwait(false);
             sequences?.AfterNested();
             if (Writes is not null) TakeBack(Writes);

@@ -7,7 +7,8 @@ using Harper.Core.Sql.Postgres;
 namespace Harper.Actors.Postgres;
 
 /// <summary>What a statement reads, and with it the stable functions that it calls.</summary>
-internal sealed record StatementSnapshot(SqlHost Host, PendingRows Pending, DatabaseName? CaughtUp);
+/// <param name="MayBeStale">The statement has tried to catch up with the leader, and has failed.</param>
+internal sealed record StatementSnapshot(SqlHost Host, PendingRows Pending, DatabaseName? CaughtUp, bool MayBeStale);
 
 /// <summary>The call stack of a session. It applies what a routine declares around the run of its body (ADR 53).</summary>
 internal sealed class RoutineRunner(PgSession session)

@@ -9,18 +9,19 @@ using Harper.Core.Sql.Postgres;
 namespace Harper.Actors.Postgres;
 
 /// <summary>The moment that a transaction above READ COMMITTED reads, and for a serializable one what it has read (ADR 36).</summary>
-internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool isSerializable) : IDisposable
+/// <param name="current">The databases of which the snapshot is known to have all earlier commits.</param>
+internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, HashSet<DatabaseName> current) : IDisposable
 {
     /// <summary>For each table the spans that were read, or null for the whole table.</summary>
     private readonly Dictionary<(DatabaseName Database, TableName Table), HashSet<ReadSpan>?> _searched = [];
 
-    public SharedSnapshot Snapshot => snapshot;
+    public SharedSnapshot Snapshot { get; } = new(parts.Data.Databases.All.Where(database => !database.Name.IsSystem));
 
-    public bool IsSerializable => isSerializable;
+    public bool IsSerializable { get; } = transaction.Settings[PgSettings.Isolation] == "serializable";
 
-    /// <summary>Null: each statement of the transaction reads a moment of its own.</summary>
-    public static PgIsolation? Begin(PgParts parts, PgSettings settings) => !settings.ReadsOneMoment ? null
-        : new(parts, new SharedSnapshot(parts.Data.Databases.All.Where(database => !database.Name.IsSystem)), settings[PgSettings.Isolation] == "serializable");
+    public static OperationError StaleSnapshot(PgTable table) => new OperationError(503,
+        $"cannot read \"{table.Name}\" in a snapshot that was taken while this node could not catch up with the leader: "
+        + "retry the transaction, use another node, or SET harper.read = local").Unwritten();
 
     public static OperationError ConcurrentUpdate() => PgError.Of("40001", "could not serialize access due to concurrent update");
 
@@ -28,12 +29,19 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
     public void Admit(PgTable table)
     {
         if (table.IsTemporary) return;
-        if (isSerializable && !table.Definition.IsAgreed) throw LockLowering.NotAgreed(table, "A serializable transaction");
+        if (IsSerializable && !table.Definition.IsAgreed) throw LockLowering.NotAgreed(table, "A serializable transaction");
         if (!table.Definition.Allows(TableFeature.Snapshot))
             throw PgError.NotServed($"REPEATABLE READ of the spread table \"{table.Name}\"", "its records lie on several nodes, so use READ COMMITTED");
-        if (table.Definition.IsPending || parts.Data.Databases.Find(table.Database) is not { } database) return;
-        if (snapshot.ViewOf(database).Catalog.Find(table.Definition.Name) is not { } then || !IsStillAs(table.Definition, then))
+        if (!table.Definition.IsPending && parts.Data.Databases.Find(table.Database) is { } database
+            && (Snapshot.ViewOf(database).Catalog.Find(table.Definition.Name) is not { } then || !IsStillAs(table.Definition, then)))
             throw PgError.Of("40001", $"could not serialize access due to a concurrent change of the table \"{table.Name}\"");
+        RefuseStale(table);
+    }
+
+    public void RefuseStale(PgTable table)
+    {
+        var hasOnlyOwnRows = table.Definition is { IsPending: true, Declaration.Life.Began: 0 };
+        if (!current.Contains(table.Database) && !hasOnlyOwnRows && transaction.Locks.IsLinearizable(table)) throw StaleSnapshot(table);
     }
 
     /// <summary>A rewrite copies the latest rows. If those differ from the snapshot's, only the commit can follow.</summary>
@@ -41,7 +49,7 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
     {
         if (pending.Schema is not var (database, changes) || !changes.Staged.Any()) return;
         using var session = parts.Data.Open(new Caller(null, SuperUser: false));
-        session.Snapshot = snapshot.Share();
+        session.Snapshot = Snapshot.Share();
         if (changes.RewriteSources.FirstOrDefault(table => session.HasChanged(database, new TableName(table))) is { } changed)
             throw PgError.Of("40001", $"could not serialize access due to a concurrent update of the rewritten table \"{changed}\"");
     }
@@ -50,7 +58,7 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
     /// <param name="spans">Null for the whole table.</param>
     public void NoteSearch(PgTable table, List<ReadSpan>? spans)
     {
-        if (!isSerializable || spans is [] || table.IsTemporary) return;
+        if (!IsSerializable || spans is [] || table.IsTemporary) return;
         var name = (table.Database, table.Definition.Name);
         if (!_searched.TryGetValue(name, out var known)) known = [];
         known?.UnionWith(spans ?? []);
@@ -69,10 +77,10 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
     {
         if (!_searched.TryGetValue((database, table), out var spans)) return;
         using var session = parts.Data.Open(caller);
-        session.Snapshot = snapshot.Share();
+        session.Snapshot = Snapshot.Share();
         if (!session.HasChanged(database, table)) return;
         var handle = parts.Data.Databases.Require(database, 404);
-        var then = snapshot.ViewOf(handle);
+        var then = Snapshot.ViewOf(handle);
         using var now = handle.OpenView();
         if (spans is null || spans.Any(span => span.HasChanged(then.Catalog.Find(table)!, then, now)))
             throw PgError.Of("40001", "could not serialize access due to read/write dependencies among transactions");
@@ -100,7 +108,7 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
         foreach (var (database, table) in _searched.Keys) RefuseChangedReads(database, table, caller);
     }
 
-    public void Dispose() => snapshot.Dispose();
+    public void Dispose() => Snapshot.Dispose();
 
     /// <summary>The snapshot reads null for a later column, which is wrong only if that column has given existing rows a default.</summary>
     private static bool IsStillAs(TableDefinition now, TableDefinition then) =>

@@ -56,7 +56,8 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
         _transaction.Pending.AdmitDefinition(database);
         await _transaction.Locks.TryTakeAsync(database, [WantedLock.OfTable(database, name, LockMode.AccessExclusive)], LockWait.Wait, cancellation)
             .ConfigureAwait(false);
-        _transaction.NoteQuery();
+        var current = _transaction.NeedsSnapshot ? await _transaction.Locks.TryCatchUpAllAsync(cancellation).ConfigureAwait(false) : null;
+        _transaction.NoteQuery(current);
         using var host = WholeTable.OpenHost(session, _statement, cancellation);
         var catalog = _transaction.ContextOf(host).Catalog;
 

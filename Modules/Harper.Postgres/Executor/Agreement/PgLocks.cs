@@ -155,18 +155,38 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     }
 
     /// <summary>The same for a statement that must also work while this node is cut off.</summary>
-    public Task TryCatchUpAsync(DatabaseName database, CancellationToken cancellation) => TryCatchUpAsync(database, wantsCounters: false, cancellation);
+    /// <returns>False if this node may lack earlier commits.</returns>
+    public Task<bool> TryCatchUpAsync(DatabaseName database, CancellationToken cancellation) =>
+        TryCatchUpAsync(database, wantsCounters: false, cancellation);
 
     /// <param name="wantsCounters">The caller reads the counters of its sequences.</param>
-    public async Task TryCatchUpAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
+    public async Task<bool> TryCatchUpAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
     {
-        if (!AreInUse || (!wantsCounters && _cluster.IsCurrentHere(database, isWork: true)) || IsCutOff) return;
+        if (!AreInUse || (!wantsCounters && _cluster.IsCurrentHere(database, isWork: true))) return true;
+        if (IsCutOff) return false;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(ShortPatience);
         var question = new LockRequest(LockStep.Read) { WantsCounters = wantsCounters };
-        await CatchUpAsync(database, question, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var catchingUp = CatchUpAsync(database, question, patience.Token);
+        await catchingUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
+        return catchingUp.IsCompletedSuccessfully;
     }
+
+    /// <summary>Prepares a transaction's snapshot, in which later statements may read any database.</summary>
+    /// <returns>The databases whose earlier commits this node has.</returns>
+    public async Task<HashSet<DatabaseName>> TryCatchUpAllAsync(CancellationToken cancellation)
+    {
+        var names = parts.Data.Databases.All.Where(one => !one.Name.IsSystem && one.Engine.Catalog.HasAgreedTables)
+            .Select(one => one.Name).Union([Database]).ToList();
+        var attempts = names.Select(name => Leases.CoverAll(name) ? Task.FromResult(true) : TryCatchUpAsync(name, cancellation));
+        var isCurrent = await Task.WhenAll(attempts).ConfigureAwait(false);
+        return [.. names.Where((_, index) => isCurrent[index])];
+    }
+
+    /// <summary>Whether the session's reads of a table must see all earlier commits.</summary>
+    public bool IsLinearizable(PgTable table) => table.Definition.IsAgreed && !transaction.Settings.ReadsLocally
+        && (table.Definition.Declaration is not null || Leases.IsLeased(table.Database, table.Definition.Name));
 
     /// <summary>Describes a statement, and again after catching up if a name is missing, since another node may just have made it.</summary>
     public async ValueTask<T> WithCurrentNamesAsync<T>(Func<ValueTask<T>> describe)

@@ -6,6 +6,7 @@ namespace Harper.Actors.Postgres;
 internal sealed partial class PgStatementLocks
 {
     private OuterStatement? _outer;
+    private bool _mayBeStale;
 
     /// <summary>Must be set for a write that calls a routine through a view or a default.</summary>
     public bool CallsRoutines { get => field || statement.CallsRoutines; init; }
@@ -15,21 +16,29 @@ internal sealed partial class PgStatementLocks
 
     public OuterStatement Outer => _outer ??= new(session, cancellation);
 
+    private bool MayBeStale => session.Routines.Snapshot?.MayBeStale ?? _mayBeStale;
+
     public async ValueTask<object?> CallAsync(BoundRoutine routine, object?[] arguments, PgContext context)
     {
         if (IsDeferred) await AskDeferredAsync([]).ConfigureAwait(false);
         if (_canRestart) Outer.BeginAttempt();
-        return await Outer.CallAsync(routine, arguments, context, CaughtUp).ConfigureAwait(false);
+        return await Outer.CallAsync(routine, arguments, context, CaughtUp, MayBeStale).ConfigureAwait(false);
     }
 
     /// <summary>Another node may just have replaced a routine, and a stable one reads any table in this statement's snapshot.</summary>
-    private Task CatchUpForRoutinesAsync()
+    private async Task CatchUpForRoutinesAsync()
     {
-        var database = new DatabaseName(_transaction.Settings.Database);
-        if (CaughtUp == database || !_locks.AreInUse || _transaction.Isolation is not null || _transaction.Settings.ReadsLocally)
-            return Task.CompletedTask;
-        if (SchemaOf(database)?.HasExtendedFeatures != true) return _locks.TryCatchUpAsync(database, cancellation);
-        CaughtUp = database;
-        return _locks.Leases.CoverAll(database) ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
+        var (database, settings) = (OwnDatabase, _transaction.Settings);
+        if (CaughtUp == database || !_locks.AreInUse || settings.ReadsOneMoment || settings.ReadsLocally || MayBeStale) return;
+        if (!_locks.Leases.CoverAll(database)) await TryCatchUpAsync().ConfigureAwait(false);
+        if (!_mayBeStale) CaughtUp = database;
+    }
+
+    /// <summary>A statement of a stable routine has caught up by now, but reads the older snapshot of its caller.</summary>
+    private void RefuseStaleInRoutine(PgTable table)
+    {
+        if (session.Routines.Snapshot is not { MayBeStale: true } snapshot || _transaction.Isolation is not null) return;
+        if (_locks.IsLinearizable(table) && snapshot.Host.Session.HasChanged(table.Database, table.Definition.Name))
+            throw PgIsolation.StaleSnapshot(table);
     }
 }

@@ -9,6 +9,8 @@ namespace Harper.Actors.Postgres;
 /// <summary>Locks the tables of a statement, and catches up with the leader before they are read.</summary>
 internal sealed partial class PgStatementLocks
 {
+    private DatabaseName OwnDatabase => new(_transaction.Settings.Database);
+
     /// <summary>What the statement names. A cached statement knows that without a catalog.</summary>
     private StatementRelations Relations()
     {
@@ -68,7 +70,7 @@ internal sealed partial class PgStatementLocks
             var hasAsked = await _locks.TakeAsync(tables.Key, TableLocksOf(tables), cancellation).ConfigureAwait(false);
             if (hasMoment) continue;
             if (tables.Key == _target?.Database && _target.Definition.Declaration is null) await BecomeCurrentAsync().ConfigureAwait(false);
-            else if (!hasAsked && tables.Any(table => table == _target || IsStepwise || statement.LocksRows || (IsLinearizable(table) && !readsHere)))
+            else if (!hasAsked && tables.Any(table => table == _target || IsStepwise || statement.LocksRows || _locks.IsLinearizable(table)))
                 await _locks.CatchUpAsync(tables.Key, cancellation).ConfigureAwait(false);
         }
 
@@ -76,8 +78,27 @@ internal sealed partial class PgStatementLocks
             await _locks.TryCatchUpAsync(database, wantsCounters: true, cancellation).ConfigureAwait(false);
 
         // The catalog, a view, or a table that another node has just made.
-        if (!hasMoment && !readsHere && relations.Exists(relation => relation is not PgTable))
-            await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
+        if (hasMoment || readsHere || relations.TrueForAll(relation => relation is PgTable)) return;
+        await TryCatchUpAsync().ConfigureAwait(false);
+        if (!relations.Contains(null)) return;
+
+        // A table that has arrived in the meantime may still lack rows.
+        foreach (var database in LinearizableDatabases(Relations().All).Except(LinearizableDatabases(relations)))
+            await _locks.CatchUpAsync(database, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>For the catalog of the connection's database, which a partitioned node reads as it is.</summary>
+    private async Task TryCatchUpAsync() =>
+        _mayBeStale = !await _locks.TryCatchUpAsync(OwnDatabase, cancellation).ConfigureAwait(false);
+
+    /// <summary>Only the tables that the statement names are worth waiting for an election.</summary>
+    private async Task<HashSet<DatabaseName>> CatchUpForSnapshotAsync()
+    {
+        var current = await _locks.TryCatchUpAllAsync(cancellation).ConfigureAwait(false);
+        foreach (var database in statement.Tables.Count > 0 ? LinearizableDatabases(Relations().All) : [])
+            if (current.Add(database)) await _locks.CatchUpAsync(database, cancellation).ConfigureAwait(false);
+        if (current.Contains(OwnDatabase)) CaughtUp = OwnDatabase;
+        return current;
     }
 
     private IEnumerable<WantedLock> TableLocksOf(IEnumerable<PgTable> tables) =>
@@ -86,7 +107,8 @@ internal sealed partial class PgStatementLocks
         where (isWritten ? !IsOptimistic : statement.LocksRows) && MayLock(table)
         select WantedLock.OfTable(table.Database, table.Definition.Name, isWritten ? LockMode.RowExclusive : LockMode.RowShare);
 
-    private bool IsLinearizable(PgTable table) => table.Definition.Declaration is not null || _locks.Leases.IsLeased(table.Database, table.Definition.Name);
+    private IEnumerable<DatabaseName> LinearizableDatabases(List<PgRelation?> relations) =>
+        relations.OfType<PgTable>().Where(_locks.IsLinearizable).Select(table => table.Database);
 
     /// <summary>A lease also keeps the views of its database current, because every schema change invalidates it.</summary>
     private bool IsCoveredByLeases(List<PgRelation?> relations)

@@ -62,13 +62,11 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if (statement.LocksRows && _transaction.Settings.IsReadOnly)
             throw PgError.Of("25006", "cannot execute SELECT FOR UPDATE in a read-only transaction");
         IsOptimistic = isAlone;
-        var beginsMoment = !_transaction.HasQueried && _transaction.Settings.ReadsOneMoment;
-        if ((beginsMoment && !_locks.Leases.CoverAll(new DatabaseName(_transaction.Settings.Database)))
-            || statement is PgStatement.Read { UsesSequences: true })
-            await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
+        var current = _transaction.NeedsSnapshot ? await CatchUpForSnapshotAsync().ConfigureAwait(false) : null;
+        if (statement is PgStatement.Read { UsesSequences: true }) await TryCatchUpAsync().ConfigureAwait(false);
         if (CallsRoutines) await CatchUpForRoutinesAsync().ConfigureAwait(false);
         if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(isBlind).ConfigureAwait(false);
-        if (statement is not PgStatement.Show && !NeedsSteps) _transaction.NoteQuery();
+        if (statement is not PgStatement.Show && !NeedsSteps) _transaction.NoteQuery(current);
         if (_transaction.Isolation is { IsSerializable: true } && statement.Tables.Count > 0 && session.Caller.Rules is null) FindSpans();
     }
 
@@ -194,6 +192,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         session.Routines.RefuseDefinerRows(table);
         if (!table.IsPopulated) throw PgError.Of("55000", $"materialized view \"{table.Name}\" has not been populated: use REFRESH MATERIALIZED VIEW");
         _transaction.Isolation?.Admit(table);
+        RefuseStaleInRoutine(table);
         if (!_isByKey) _transaction.Isolation?.NoteSearch(table, SpansOf(table));
     }
 

@@ -16,6 +16,8 @@ internal static class PgTableLocking
         await transaction.Locks.TryCatchUpAsync(new DatabaseName(transaction.Settings.Database), cancellation).ConfigureAwait(false);
         foreach (var table in TablesOf(session, statement))
         {
+            // A dump that has listed its tables from a stale catalog must fail, even if it reads no rows.
+            transaction.Isolation?.RefuseStale(table);
             var wanted = WantedLock.OfTable(table.Database, table.Definition.Name, statement.Mode);
             if (!await transaction.Locks.TryTakeAsync(table.Database, [wanted], statement.Wait, cancellation).ConfigureAwait(false))
                 throw PgError.Of("55P03", $"could not obtain lock on relation \"{table.Name}\"");
