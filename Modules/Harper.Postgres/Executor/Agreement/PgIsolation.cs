@@ -112,6 +112,12 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Hash
 
     /// <summary>The snapshot reads null for a later column, which is wrong only if that column has given existing rows a default.</summary>
     private static bool IsStillAs(TableDefinition now, TableDefinition then) =>
-        now.Id == then.Id && then.Attributes.All(attribute => now.Find(attribute.Name)?.Id == attribute.Id)
+        now.Id == then.Id && then.Attributes.All(attribute => IsSameColumn(now, then, attribute))
         && now.Declaration?.Columns.Any(column => column.MissingValue is not null && then.Find(column.Name) is null) != true;
+
+    /// <summary>An attribute gets a new id when it is indexed, but a column keeps its number.</summary>
+    private static bool IsSameColumn(TableDefinition now, TableDefinition then, AttributeDefinition attribute) =>
+        then.Declaration?.Find(attribute.Name) is { } column
+            ? now.Declaration?.Find(attribute.Name)?.Number == column.Number
+            : now.Find(attribute.Name)?.Id == attribute.Id;
 }
