@@ -163,6 +163,7 @@ internal sealed class TermLowering(PgScope scope)
         if (volatileCalls > 0 && _statement.VolatileSubqueries.TryGetValue(nested, out var known) && ReferenceEquals(known.Scope, scope))
             return known.Value;
         var (query, columns) = new QueryLowering(scope).Lower(nested.Query);
+        if (nested.Kind == SubQueryKind.Exists) query = WithoutSelectList(query, nested.At);
         var type = nested.Kind == SubQueryKind.Exists ? PgType.Bool
             : columns is [var only] ? only.Type : throw PgError.Syntax("subquery must return only one column", nested.At);
         var result = new Typed(new SubQuery(query, nested.Kind).Of(nested.At), nested.Kind == SubQueryKind.List ? (type.Element ?? type).Array : type);
@@ -175,6 +176,14 @@ internal sealed class TermLowering(PgScope scope)
         if (nested.Kind != SubQueryKind.Exists) result = result with { Collation = Collation.Implicit(columns[0].Value.Collation?.Name) };
         if (_statement.VolatileCalls > volatileCalls) _statement.VolatileSubqueries[nested] = (scope, result);
         return result;
+    }
+
+    /// <summary>As in PostgreSQL, EXISTS does not evaluate what cannot change whether there is a row.</summary>
+    private static SelectStatement WithoutSelectList(SelectStatement query, int at)
+    {
+        var values = query.Items.Select(item => item.Value).Concat(query.OrderBy.Select(term => term.Value)).Concat(query.DistinctOn);
+        if (query.Offset > 0 || GuardLowering.IsGrouped(query with { Items = Lowered.ItemsOf(values) })) return query;
+        return query with { Items = Lowered.ItemsOf([new Literal(at, 1d)]), Distinct = false, DistinctOn = [], OrderBy = [] };
     }
 
     private Typed Operator(int at, string sign, Typed[] sides) => sign switch
