@@ -100,7 +100,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
 
     /// <summary>Requires the lock on a unique value that no other row has.</summary>
     public void LockValue(TableDefinition table, UniqueKey key, ReadOnlyMemory<byte>[] values) =>
-        Locks?.AddValue(table, key.Index.Name, key.Lookup.IdentityOf(values), Finder(table, key.Lookup, values));
+        Locks?.AddValue(table, key.Index.Name, key.Lookup.IdentityOf(values), RowSearch.Of(table, key.Lookup, values));
 
     /// <summary>The violation for a value that the row under <paramref name="owner"/> has.</summary>
     public OperationError Taken(TableDefinition table, IndexDeclaration index, ReadOnlyMemory<byte>[] values, RecordKey owner)
@@ -177,7 +177,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
             return;
         }
 
-        Locks?.Lookups.Add((reference.Parent, Finder(reference.Parent, reference.InParent, sought)));
+        Locks?.Lookups.Add(RowSearch.Of(reference.Parent, reference.InParent, sought));
         if (rows.HasAll(reference.Parent)) throw Breaches.NoParent(reference, values);
     }
 
@@ -204,12 +204,9 @@ internal sealed class ConstraintJudge(RowSpace rows)
     public IEnumerable<KeyedRow> ChildrenOf(Reference reference, ReadOnlyMemory<byte>[] ofParent)
     {
         if (reference.InChild.Taking(reference.InParent, ofParent) is not { } sought) return [];
-        Locks?.Lookups.Add((reference.Child, Finder(reference.Child, reference.InChild, sought)));
+        Locks?.Lookups.Add(RowSearch.Of(reference.Child, reference.InChild, sought));
         return rows.Find(reference.Child, reference.InChild, sought);
     }
-
-    private static Func<RowSpace, IEnumerable<RecordKey>> Finder(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values) =>
-        later => later.Find(table, lookup, values).Select(row => row.Key);
 
     private static bool AreSame(RowLookup lookup, ReadOnlyMemory<byte>[]? one, ReadOnlyMemory<byte>[] other) =>
         one is not null && lookup.IdentityOf(one) == lookup.IdentityOf(other);

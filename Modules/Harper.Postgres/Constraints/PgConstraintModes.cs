@@ -62,6 +62,7 @@ internal static class PgConstraintModes
                 violation = Violations.Described(broken, context);
             }
 
+            transaction.Isolation?.LockedReads?.Add(run.Locks);
             await locks.AcquireAsync(run).ConfigureAwait(false);
             return violation is null ? constraints.Rows.Pending : throw violation;
         }, cancellation).ConfigureAwait(false);

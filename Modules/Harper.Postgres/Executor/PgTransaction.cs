@@ -77,6 +77,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public bool HasSavepoints => _savepoints.Count > 0;
 
+    public int SavepointDepth => _savepoints.Count;
+
     /// <summary>A write is waiting for a function. It has not locked its rows yet, so they must stay in the buffer.</summary>
     public bool HasUnfinishedWrite { get; set; }
 
@@ -200,6 +202,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         var number = _savepoints[place].Number;
         var readOnly = _savepoints[place].State.Settings["transaction_read_only"];
         if (readOnly != Settings["transaction_read_only"]) Set(settings => settings.With("transaction_read_only", readOnly), isLocal: true);
+        Isolation?.EndSubtransactions(place, releasesLocks: isUndone && !keepsLocks);
         if (isUndone && !keepsLocks) Locks.ReleaseTo(_savepoints[place].Locks);
         if (isUndone) (_now, _repeated, HasFailed) = (_savepoints[place++].State, null, false);
         _savepoints.RemoveRange(place, _savepoints.Count - place);

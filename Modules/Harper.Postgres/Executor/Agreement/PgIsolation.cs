@@ -12,12 +12,20 @@ namespace Harper.Actors.Postgres;
 /// <param name="current">The databases of which the snapshot is known to have all earlier commits.</param>
 internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, HashSet<DatabaseName> current) : IDisposable
 {
-    /// <summary>For each table the spans that were read, or null for the whole table.</summary>
-    private readonly Dictionary<(DatabaseName Database, TableName Table), HashSet<ReadSpan>?> _searched = [];
+    private readonly ReadSet _reads = new();
+
+    /// <summary>The <see cref="LockedReads"/> of the open subtransactions, by their numbers of savepoints.</summary>
+    private readonly Stack<(int Depth, ReadSet Reads)> _lockedReads = [];
 
     public SharedSnapshot Snapshot { get; } = new(parts.Data.Databases.All.Where(database => !database.Name.IsSystem));
 
     public bool IsSerializable { get; } = transaction.Settings[PgSettings.Isolation] == "serializable";
+
+    /// <summary>
+    /// Collects what a write reads. Its locks protect that, until a rollback to a savepoint releases them and the commit has to validate it.
+    /// Null if that cannot happen.
+    /// </summary>
+    public ReadSet? LockedReads => IsSerializable ? LockedReadsAt(transaction.SavepointDepth) : null;
 
     public static OperationError StaleSnapshot(PgTable table) => new OperationError(503,
         $"cannot read \"{table.Name}\" in a snapshot that was taken while this node could not catch up with the leader: "
@@ -58,11 +66,15 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Hash
     /// <param name="spans">Null for the whole table.</param>
     public void NoteSearch(PgTable table, List<ReadSpan>? spans)
     {
-        if (!IsSerializable || spans is [] || table.IsTemporary) return;
-        var name = (table.Database, table.Definition.Name);
-        if (!_searched.TryGetValue(name, out var known)) known = [];
-        known?.UnionWith(spans ?? []);
-        _searched[name] = spans is null || table.Definition.IsPending || known?.Count > ReadSpan.MaxOfTable ? null : known;
+        if (IsSerializable) _reads.Add(table.Database, table.Definition, spans);
+    }
+
+    /// <summary>Ends the subtransactions of all but the first <paramref name="depth"/> savepoints.</summary>
+    public void EndSubtransactions(int depth, bool releasesLocks)
+    {
+        List<ReadSet> ended = [];
+        while (_lockedReads.TryPeek(out var last) && last.Depth > depth) ended.Add(_lockedReads.Pop().Reads);
+        foreach (var reads in ended) (releasesLocks ? _reads : LockedReadsAt(depth))?.Add(reads);
     }
 
     /// <summary>A serializable transaction that has seen a key to be free must not be told that it is taken.</summary>
@@ -75,7 +87,7 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Hash
     /// <summary>Fails if what the transaction has read of a table has changed since its snapshot.</summary>
     public void RefuseChangedReads(DatabaseName database, TableName table, Caller caller)
     {
-        if (!_searched.TryGetValue((database, table), out var spans)) return;
+        if (!_reads.Tables.TryGetValue((database, table), out var spans)) return;
         using var session = parts.Data.Open(caller);
         session.Snapshot = Snapshot.Share();
         if (!session.HasChanged(database, table)) return;
@@ -92,23 +104,30 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Hash
     /// </summary>
     public async Task ValidateAsync(PgLocks locks, PendingRows pending, Caller caller)
     {
-        if (_searched.Count == 0) return;
+        if (_reads.Tables.Count == 0) return;
         var written = pending.WrittenTables.Select(table => (pending.First!.Value.Database, Table: table)).ToHashSet();
 
         // In one order for all, so that two commits never wait for each other.
-        var tables = _searched.Keys.Union(written)
+        var tables = _reads.Tables.Keys.Union(written)
             .OrderBy(each => each.Database.Value, StringComparer.Ordinal).ThenBy(each => each.Table.Value, StringComparer.Ordinal);
         foreach (var ofDatabase in tables.GroupBy(each => each.Database))
         {
             var wanted = ofDatabase.Select(each => WantedLock.OfCommits(each.Database, each.Table,
-                !written.Contains(each) ? LockMode.Share : _searched.ContainsKey(each) ? LockMode.ShareRowExclusive : LockMode.RowExclusive));
+                !written.Contains(each) ? LockMode.Share : _reads.Tables.ContainsKey(each) ? LockMode.ShareRowExclusive : LockMode.RowExclusive));
             await locks.TryTakeAsync(ofDatabase.Key, wanted, LockWait.Wait, default).ConfigureAwait(false);
         }
 
-        foreach (var (database, table) in _searched.Keys) RefuseChangedReads(database, table, caller);
+        foreach (var (database, table) in _reads.Tables.Keys) RefuseChangedReads(database, table, caller);
     }
 
     public void Dispose() => Snapshot.Dispose();
+
+    private ReadSet? LockedReadsAt(int depth)
+    {
+        if (depth == 0) return null;
+        if (!_lockedReads.TryPeek(out var last) || last.Depth < depth) _lockedReads.Push((depth, new ReadSet()));
+        return _lockedReads.Peek().Reads;
+    }
 
     /// <summary>The snapshot reads null for a later column, which is wrong only if that column has given existing rows a default.</summary>
     private static bool IsStillAs(TableDefinition now, TableDefinition then) =>

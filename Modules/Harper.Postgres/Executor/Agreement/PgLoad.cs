@@ -68,6 +68,7 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
         var schema = catalog.SchemaOf(database.Value);
         _transaction.Define(ReplicaRole.NoteWrite(session, _transaction.Settings, _transaction.Pending, table, schema, isLoad: true));
         var declared = table.Definition.Declaration!;
+        _transaction.Isolation?.LockedReads?.AddWithRelated(database, declared, schema);
         var columns = new ColumnMapping(declared, declared);
         _target = new Target(database, schema, declared, _transaction.BeginStage(database, declared, session.Caller));
         await foreach (var (row, expiresAt) in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))

@@ -123,6 +123,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         }
         finally
         {
+            if (_dependencies is not null) _transaction.Isolation?.LockedReads?.Add(_dependencies.Locks);
             _dependencies?.Dispose();
             _dependencies = null;
         }
@@ -193,7 +194,8 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if (!table.IsPopulated) throw PgError.Of("55000", $"materialized view \"{table.Name}\" has not been populated: use REFRESH MATERIALIZED VIEW");
         _transaction.Isolation?.Admit(table);
         RefuseStaleInRoutine(table);
-        if (!_isByKey) _transaction.Isolation?.NoteSearch(table, SpansOf(table));
+        if (_isByKey) _transaction.Isolation?.LockedReads?.Add(table.Database, table.Definition, SpansOf(table));
+        else _transaction.Isolation?.NoteSearch(table, SpansOf(table));
     }
 
     public KeyedRow? FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values)

@@ -56,7 +56,7 @@ internal sealed class WriteDependencies : IDisposable
     public void AddArbiter(TableDefinition table, UniqueKey key, ReadOnlyMemory<byte>[] values)
     {
         Arbiters.Add(WantedLock.OfValue(Locks.Database, table.Name, key.Index.Name, key.Lookup.IdentityOf(values).Span));
-        Locks.Lookups.Add((table, rows => rows.Find(table, key.Lookup, values).Select(row => row.Key)));
+        Locks.Lookups.Add(RowSearch.Of(table, key.Lookup, values));
     }
 
     /// <summary>Whether the run could have another outcome now.</summary>

@@ -1,4 +1,6 @@
+using Harper.Core.Agreement;
 using Harper.Core.Commit;
+using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
@@ -22,6 +24,25 @@ internal readonly record struct ReadSpan(string Column, RecordKey? From, RecordK
     private int? IndexId { get; init; }
 
     public static ReadSpan OfKey(TableDefinition table, RecordKey key) => new(table.PrimaryKey, key, key);
+
+    /// <summary>A span that includes all rows that a constraint check could have found, or null if only the whole table does.</summary>
+    public static ReadSpan? Of(RowSearch search)
+    {
+        if (search.Sought is not var (lookup, values)) return null;
+        var (table, key) = (search.Table, new ByteBuilder(32));
+        foreach (var (index, value) in values.Index())
+        {
+            if (!RowLookup.IsIndexable(lookup.Types[index]) || StoredValues.IsNull(value) || value.Length > RecordKey.MaxBytes) continue;
+            var column = lookup.Parts[index].Column!;
+            if (column == table.PrimaryKey) return OfKey(table, RowSpace.KeyOf(table, value));
+            if (table.Find(column) is not { Indexed: true }) continue;
+            if (!KeyCodec.FromValue(value.Span, key)) return null;
+            var bound = new RecordKey(key.WrittenMemory);
+            return new ReadSpan(column, bound, bound);
+        }
+
+        return null;
+    }
 
     /// <summary>The rows that have these values in the leading columns of a multicolumn index.</summary>
     public static ReadSpan OfPrefix(TableDefinition table, DeclaredIndex index, object[] values)

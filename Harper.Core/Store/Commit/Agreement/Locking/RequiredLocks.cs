@@ -34,6 +34,16 @@ internal readonly record struct RequiredLock(WantedLock Wanted, TableDefinition 
     public WantedLock[] Locks => IsModified ? [Wanted, Wanted.WriteIntent(LockMode.Exclusive)] : [Wanted];
 }
 
+/// <summary>A search for rows that a constraint check has made.</summary>
+internal readonly record struct RowSearch(TableDefinition Table, Func<RowSpace, IEnumerable<RecordKey>> Find)
+{
+    /// <summary>Null for a unique attribute of a schema file.</summary>
+    public (RowLookup Lookup, ReadOnlyMemory<byte>[] Values)? Sought { get; private init; }
+
+    public static RowSearch Of(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values) =>
+        new(table, rows => rows.Find(table, lookup, values).Select(row => row.Key)) { Sought = (lookup, values) };
+}
+
 /// <summary>
 /// Collects the locks of a write while its constraints are checked. SQL sessions and the leader both use it, so all writers need the
 /// same locks (ADR 36).
@@ -57,7 +67,7 @@ internal sealed class RequiredLocks(DatabaseName database)
     public List<RecordKey>? ConflictKeys => Conflicts.Count == MaxConflicts ? null : Conflicts.ConvertAll(one => one.Wanted.Key);
 
     /// <summary>The lookups whose result a concurrent insert or update could have changed.</summary>
-    public List<(TableDefinition Table, Func<RowSpace, IEnumerable<RecordKey>> Find)> Lookups { get; } = [];
+    public List<RowSearch> Lookups { get; } = [];
 
     /// <summary><see cref="Held"/> as the leader is asked for them, with the write intents.</summary>
     public List<WantedLock> ToRequest()
@@ -82,18 +92,18 @@ internal sealed class RequiredLocks(DatabaseName database)
     }
 
     /// <summary>Adds a unique value that was found to be free.</summary>
-    /// <param name="find">Finds the rows that have it.</param>
-    public void AddValue(TableDefinition table, string constraint, RecordKey value, Func<RowSpace, IEnumerable<RecordKey>> find)
+    /// <param name="search">Finds the rows that have it.</param>
+    public void AddValue(TableDefinition table, string constraint, RecordKey value, RowSearch search)
     {
         AddTable(table, LockMode.RowExclusive);
         var wanted = WantedLock.OfValue(database, table.Name, constraint, value.Span);
-        if (!_positions.ContainsKey(wanted.Name)) Lookups.Add((table, find));
+        if (!_positions.ContainsKey(wanted.Name)) Lookups.Add(search);
         Add(new RequiredLock(wanted, table, LockPurpose.TableOrValue));
     }
 
     /// <summary>The same for a unique attribute of a schema file.</summary>
     public void AddValue(TableDefinition table, AttributeDefinition attribute, RecordKey value) =>
-        AddValue(table, attribute.Name, value, rows => rows.FindIndexed(table, attribute, value));
+        AddValue(table, attribute.Name, value, new RowSearch(table, rows => rows.FindIndexed(table, attribute, value)));
 
     public void AddConflict(TableDefinition table, RecordKey key)
     {

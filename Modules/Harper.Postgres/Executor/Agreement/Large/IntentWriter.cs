@@ -123,6 +123,7 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
         async Task<(List<RowChange>, List<LocalWrite>, ConstrainedColumns)> ComputeAsync()
         {
             using var latest = new LatestRows(scope, _transaction.Pending, sequences);
+            latest.NoteWrite(table);
             var changes = await compute(latest).ConfigureAwait(false);
             var builder = new RecordBuilder(_shapes);
             var writes = changes.ConvertAll(change => WriteOf(intents.Name, change, completesMoves, latest, builder));

@@ -56,6 +56,7 @@ internal sealed class LargeChecks(LargeScope scope)
         var hasMore = rest.MoveNext();
         await scope.ReadAsync(async latest =>
         {
+            latest.NoteWrite(name);
             for (var table = latest.Table(name); hasMore; hasMore = rest.MoveNext())
             {
                 var change = rest.Current with { Table = table };

@@ -54,6 +54,10 @@ internal sealed class LatestRows : IDisposable
     public TableDefinition Table(TableName name) =>
         _view.Catalog.Find(name) is { Declaration: not null } table ? table : throw PgTransaction.Overtaken();
 
+    /// <inheritdoc cref="ReadSet.AddWithRelated"/>
+    public void NoteWrite(TableName table) =>
+        _scope.Transaction.Isolation?.LockedReads?.AddWithRelated(_scope.Database.Name, Table(table).Declaration!, Judge.Rows.Schema);
+
     public IntentPolicy? PolicyOf(TableName table) => IntentPolicy.Of(_scope, table);
 
     /// <summary>Finds the rows that a policy hides from the caller too.</summary>

@@ -72,6 +72,10 @@ internal sealed class StepScope(PgSession session, string text, CancellationToke
                 _transaction.Isolation?.RefuseChangedConflict(failed, host.Session, session.Caller);
                 throw;
             }
+            finally
+            {
+                if (step.Dependencies is { } reads) _transaction.Isolation?.LockedReads?.Add(reads.Locks);
+            }
 
             if (attempt.Restart is not null) return attempt;
             if (step.Dependencies is { } run)
