@@ -31,7 +31,8 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
         using PgProbe large = await CreateAsync(table), other = await LogInAsync(voters.Nodes[0].Address);
         await RunAsync(large, $"BEGIN; UPDATE {table} SET n = 10, u = -u, up = 30 WHERE id <= 10; DELETE FROM {table} WHERE id BETWEEN 11 AND 20");
 
-        await RunAsync(other, $"UPDATE {table} SET u = 130 WHERE id = 30; INSERT INTO {table} VALUES (31, 0, 31, 3)");
+        await RunAsync(other, $"UPDATE {table} SET n = 0 WHERE id = 30; UPDATE {table} SET u = 129 WHERE id = 29");
+        await RunAsync(other, $"INSERT INTO {table} VALUES (31, 0, 31, 3)");
         Assert.Equal("31|0", await other.RowsAsync($"SELECT count(*), sum(n) FROM {table}"));
         Assert.Equal("3", await other.RowsAsync($"SELECT id FROM {table} WHERE u = 3"));
         Assert.Equal("21", await other.RowsAsync($"SELECT id FROM {table} ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"));

@@ -30,6 +30,9 @@ internal sealed class ConstraintJudge(RowSpace rows)
     /// <summary>Above READ COMMITTED a parent must be in the transaction's snapshot, while all other checks read the latest rows.</summary>
     public RowSpace? Snapshot { get; init; }
 
+    /// <summary>The lock to wait for before the last violation is certain, for a caller with too many rows for <see cref="Locks"/>.</summary>
+    public WantedLock? LastConflict { get; private set; }
+
     public TableConstraints Of(TableDefinition table) => _tables.GetValueOrDefault(table) ?? (_tables[table] = new TableConstraints(table, rows));
 
     public ReadOnlyMemory<byte> DefaultOf(TableDeclaration table, ColumnDeclaration column)
@@ -106,6 +109,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
     public OperationError Taken(TableDefinition table, IndexDeclaration index, ReadOnlyMemory<byte>[] values, RecordKey owner)
     {
         Locks?.AddConflict(table, owner);
+        LastConflict = RowLock(table, owner).WriteIntent(LockMode.Share);
         return Breaches.Taken(table.Declaration!, index, values);
     }
 
@@ -115,6 +119,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
         foreach (var child in children)
         {
             Locks?.AddRow(reference.Child, child.Key, LockMode.ForKeyShare, LockPurpose.Child);
+            LastConflict = RowLock(reference.Child, child.Key);
             throw Breaches.HasChildren(reference, left);
         }
     }
@@ -207,6 +212,9 @@ internal sealed class ConstraintJudge(RowSpace rows)
         Locks?.Lookups.Add(RowSearch.Of(reference.Child, reference.InChild, sought));
         return rows.Find(reference.Child, reference.InChild, sought);
     }
+
+    private WantedLock RowLock(TableDefinition table, RecordKey key) =>
+        WantedLock.OfRow(rows.Database, table.Name, new RecordKey(key.Span.ToArray()), LockMode.ForKeyShare);
 
     private static bool AreSame(RowLookup lookup, ReadOnlyMemory<byte>[]? one, ReadOnlyMemory<byte>[] other) =>
         one is not null && lookup.IdentityOf(one) == lookup.IdentityOf(other);

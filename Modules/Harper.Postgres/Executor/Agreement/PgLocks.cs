@@ -54,6 +54,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <inheritdoc cref="LockHolder.Depth"/>
     public int Depth => _holder.Depth;
 
+    public int CountOfTransaction => _holder.CountOfTransaction;
+
     /// <summary>How long the connection has waited for locks in all.</summary>
     public TimeSpan TimeWaited { get; private set; }
 
@@ -93,7 +95,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         try
         {
             await CatchUpAsync(database, new LockRequest(LockStep.Read) { Wanted = [.. wanted] }, cancellation).ConfigureAwait(false);
-            return true;
+            return transaction.IntentWaits.FindBlocker(database, wanted) is null;
         }
         catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy)
         {

@@ -29,6 +29,7 @@ internal sealed class IntentWaits(PgParts parts, PgTransaction transaction)
                     LockKind.Table => wanted.Mode >= LockMode.ShareUpdateExclusive,
                     LockKind.Row => view.ReadRow(intents, wanted.Key) is { } intent
                         && (wanted.Mode != LockMode.ForKeyShare || WriteIntents.IsDeletion(intent.Value)),
+                    LockKind.WriteIntent => wanted.Mode == LockMode.Share && view.ReadRow(intents, wanted.Key) is not null,
                     _ => false,
                 };
                 if (conflicts) return intents.Name;

@@ -17,6 +17,9 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
     /// <summary>A transaction outlasts an election, in which the cluster takes no writes.</summary>
     private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(30), LeaderPause = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>A transaction with more locks keeps none on further parent rows, whose keys its intents still protect.</summary>
+    private const int MaxKeptLocks = 20_000;
+
     private readonly PgTransaction _transaction = scope.Transaction;
     private readonly PgLocks _locks = scope.Transaction.Locks;
     private readonly DatabaseName _database = scope.Database.Name;
@@ -91,10 +94,17 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
         if (intents is null || _transaction.SavepointHas(intents)) intents = await scope.RetryAsync(() => CreateAsync(table)).ConfigureAwait(false);
         var depth = _locks.Depth;
         var sequences = session is null ? null : new SequenceCalls(session, mayWrite: true);
+        var hasLocked = false;
         var written = await scope.RetryAsync(async () =>
         {
             scope.Cancellation.ThrowIfCancellationRequested();
-            var (changes, writes, filter) = await (sequences?.RunAsync(ComputeAsync, scope.Cancellation) ?? ComputeAsync()).ConfigureAwait(false);
+            var version = scope.Version;
+            var (changes, writes, filter, locks) =
+                await (sequences?.RunAsync(ComputeAsync, scope.Cancellation) ?? ComputeAsync()).ConfigureAwait(false);
+            await LockAsync(locks).ConfigureAwait(false);
+            var isOutdated = locks.IsUpsert && !hasLocked && scope.Version != version;
+            hasLocked = true;
+            if (isOutdated) throw new RestartException(RestartReason.RowChanged);
             try
             {
                 if (writes is not []) await SendAsync(writes).ConfigureAwait(false);
@@ -120,15 +130,23 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
         _transaction.Large.NoteWritten(intents.Name, written);
         return written;
 
-        async Task<(List<RowChange>, List<LocalWrite>, ConstrainedColumns)> ComputeAsync()
+        async Task LockAsync(BatchLocks locks)
+        {
+            var kept = !hasLocked && _locks.CountOfTransaction < MaxKeptLocks ? locks.Tables.Concat(locks.Parents) : locks.Tables;
+            if (await _locks.TakeAsync(_database, kept, scope.Cancellation).ConfigureAwait(false)) depth = _locks.Depth;
+            await _locks.TakeAsync(_database, locks.Parents.Concat(locks.UntilStored), scope.Cancellation).ConfigureAwait(false);
+        }
+
+        async Task<(List<RowChange>, List<LocalWrite>, ConstrainedColumns, BatchLocks)> ComputeAsync()
         {
             using var latest = new LatestRows(scope, _transaction.Pending, sequences);
             latest.NoteWrite(table);
-            var changes = await compute(latest).ConfigureAwait(false);
+            var changes = await scope.ConfirmConflictAsync(latest, compute).ConfigureAwait(false);
             var builder = new RecordBuilder(_shapes);
             var writes = changes.ConvertAll(change => WriteOf(intents.Name, change, completesMoves, latest, builder));
             if (writes is not []) writes[0] = writes[0] with { Condition = new WriteCondition { UnmodifiedSince = latest.Version } };
-            return (changes, writes, new ConstrainedColumns(latest.Judge.Of(latest.Table(table)), _shapes));
+            var locks = new BatchLocks(latest.Judge, latest.Table(table), changes, locksParents: !_transaction.Settings.IsReplica);
+            return (changes, writes, new ConstrainedColumns(latest.Judge.Of(latest.Table(table)), _shapes), locks);
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed class LargeCascade(LargeScope scope, IntentWriter writer)
                     if (action == ReferentialAction.NoAction || latest.Judge.LeftBy(parent, reference) is not { } left) continue;
                     foreach (var child in latest.Judge.ChildrenOf(reference, left))
                     {
-                        if (action == ReferentialAction.Restrict) throw latest.Judge.Breaches.HasChildren(reference, left);
+                        if (action == ReferentialAction.Restrict) latest.Judge.RefuseChildren(reference, left, [child]);
                         children.Add(parent with { Key = child.Key });
                         await latest.Host.PauseIfDueAsync().ConfigureAwait(false);
                     }
@@ -83,6 +83,9 @@ internal sealed class LargeCascade(LargeScope scope, IntentWriter writer)
                 bytes += WriteIntents.SizeOf(changes[^1].After ?? child);
             }
 
+            using var snapshot = scope.OpenSnapshot();
+            if (snapshot?.Session.HasChanged(scope.Database.Name, table.Name, changes.Select(one => one.MovedFrom ?? one.Key)) == true)
+                throw PgIsolation.ConcurrentUpdate();
             return Task.FromResult(changes);
         }).ConfigureAwait(false);
         return taken;

@@ -1,13 +1,15 @@
+using Harper.Actors.Operations.Sql;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 
 namespace Harper.Actors.Postgres;
 
 /// <summary>
-/// Checks unique keys and foreign keys for changes that are stored as intents. It needs no locks, because the leader checks each later
-/// write against those intents (ADR 46).
+/// Checks unique keys and foreign keys for changes that are stored as intents. Earlier writers have ended (<see cref="BatchLocks"/>),
+/// and the leader checks each later write against those intents (ADR 46).
 /// </summary>
 internal sealed class LargeChecks(LargeScope scope)
 {
@@ -57,15 +59,34 @@ internal sealed class LargeChecks(LargeScope scope)
         await scope.ReadAsync(async latest =>
         {
             latest.NoteWrite(name);
+            using var snapshot = scope.OpenSnapshot();
+            var inSnapshot = snapshot is null ? null : JudgeOfSnapshot(snapshot, latest, name);
             for (var table = latest.Table(name); hasMore; hasMore = rest.MoveNext())
             {
                 var change = rest.Current with { Table = table };
                 latest.Judge.CheckKeys(change, isKeyDue);
-                latest.Judge.CheckReferences(change, isReferenceDue);
+                inSnapshot?.CheckReferences(change, reference => reference.Child.Name == name && isReferenceDue(reference));
+                try
+                {
+                    latest.Judge.CheckReferences(change, isReferenceDue);
+                }
+                catch (OperationError error) when (inSnapshot is not null && error.Violation is { Kind: ViolationKind.NoParent })
+                {
+                    throw PgIsolation.ConcurrentUpdate();
+                }
+
                 await latest.Host.PauseIfDueAsync().ConfigureAwait(false);
             }
 
             return true;
         }).ConfigureAwait(false);
+    }
+
+    /// <summary>Above READ COMMITTED, a parent must also be in the transaction's snapshot. Null if no parent has changed since.</summary>
+    private ConstraintJudge? JudgeOfSnapshot(SqlHost snapshot, LatestRows latest, TableName child)
+    {
+        var rows = new SessionRows(scope.Database.Name, _transaction.ContextOf(snapshot), snapshot.Session, sequences: null, mostWrites: 0);
+        var hasChanged = latest.Judge.Of(latest.Table(child)).Parents.Exists(reference => rows.HasChanged(reference.Parent));
+        return hasChanged ? new ConstraintJudge(latest.Judge.Rows) { Snapshot = rows } : null;
     }
 }

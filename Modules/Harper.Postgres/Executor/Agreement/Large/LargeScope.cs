@@ -1,6 +1,8 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
 using Harper.Core.Agreement;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
@@ -12,6 +14,8 @@ namespace Harper.Actors.Postgres;
 internal sealed record LargeScope(
     PgParts Parts, PgTransaction Transaction, Caller Caller, IDatabaseHandle Database, string Text, CancellationToken Cancellation)
 {
+    private WantedLock? _awaited;
+
     /// <summary>The latest commit that this node has applied.</summary>
     public double Version => AgreedOrigin.LatestIn(Database.Engine.Positions.Through);
 
@@ -22,8 +26,36 @@ internal sealed record LargeScope(
     {
         using var latest = new LatestRows(this, Transaction.Pending);
         latest.BeginPass();
-        return await pass(latest).ConfigureAwait(false);
+        return await ConfirmConflictAsync(latest, pass).ConfigureAwait(false);
     });
+
+    /// <summary>Runs a step within <see cref="RetryAsync"/>. A conflict with a row counts only after that row's writer has ended.</summary>
+    public async Task<T> ConfirmConflictAsync<T>(LatestRows latest, Func<LatestRows, Task<T>> step)
+    {
+        try
+        {
+            return await step(latest).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (WriteDependencies.IsConflict(error) && latest.Judge.LastConflict is { } row && row != _awaited)
+        {
+            var (locks, depth) = (Transaction.Locks, Transaction.Locks.Depth);
+            await locks.TakeAsync(Database.Name, [row], Cancellation).ConfigureAwait(false);
+            locks.ReleaseTo(depth);
+            if (!latest.Host.Session.HasChanged(Database.Name, new TableName(row.Name.Table), [row.Key])) throw;
+            _awaited = row;
+            throw new RestartException(RestartReason.RowChanged);
+        }
+    }
+
+    /// <summary>The transaction's snapshot under its own writes, or null at READ COMMITTED.</summary>
+    public SqlHost? OpenSnapshot()
+    {
+        if (Transaction.Isolation is not { } isolation) return null;
+        var host = TransactionHosts.Open(Parts, Caller, Text, Transaction.Pending);
+        host.Session.Snapshot = isolation.Snapshot.Share();
+        host.Begin(Cancellation);
+        return host;
+    }
 
     /// <summary>Repeats a step that has written nothing, and gives a violated constraint PostgreSQL's words.</summary>
     public async Task<T> RetryAsync<T>(Func<Task<T>> step)

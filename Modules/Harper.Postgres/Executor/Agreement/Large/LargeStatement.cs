@@ -253,6 +253,7 @@ internal sealed class LargeStatement
             return new RowBatch(inserts.Count, inserts, inserts.ConvertAll(insert => new RowAtHand(insert.After!.Value, [])));
         }
 
+        latest.Judge.Locks = new RequiredLocks(_table.Database);
         var declared = new DeclaredRecords(plan, latest.Constraints, _session.Caller);
         var records = new PgRecords(plan, lowering, latest.Host.Session, access, declared, _session.Parts.Sql.Operations, null, _scope.Cancellation);
         var consumed = 0;
