@@ -139,6 +139,7 @@ public sealed class RecordStream : IDisposable
         (Watched as WatchedSearch)?.End(this);
         EndPart();
         _survey?.Dispose();
+        _returnedKeys?.Dispose();
         Session?.Forget(Ticks);
     }
 
@@ -147,7 +148,12 @@ public sealed class RecordStream : IDisposable
     {
         EndPart();
         (_chosen, _tried, _survey) = (plan, 0, plan.Survey?.GetEnumerator());
-        if (_returned == 0) _returnedKeys = ReturnedKeys.AreNeeded(_query, plan) ? new() : null;
+        if (_returned == 0)
+        {
+            _returnedKeys?.Dispose();
+            _returnedKeys = ReturnedKeys.AreNeeded(_query, plan) ? new(_memory) : null;
+        }
+
         _returnedKeys?.ChangePlan();
         _skip = _query.IsCounted ? long.MaxValue : _query.Offset + (_returnedKeys is null ? _returned : 0);
         if (_survey is null) Begin(plan);
