@@ -571,7 +571,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("SELECT ts_debug(name) FROM dog", "ts_debug")]
     [InlineData("SELECT '::1'::cidr", "cidr")]
     [InlineData("SELECT to_char('NaN'::float8, '9')", "NaN")]
-    [InlineData("SELECT regexp_match('ab', '(a*){1,1}?(.*)')", "greediness")]
+    [InlineData("SELECT 'a' ~ '[[.space.]]'", "collating element")]
     [InlineData("UPDATE dog SET id = id + 100", "primary key")]
     [InlineData("SET standard_conforming_strings = off", "standard_conforming_strings")]
     [InlineData("SELECT to_char(5, 'RN')", "RN")]

@@ -27,7 +27,10 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
     /// <summary>Names all that its values depend on.</summary>
     public string Recipe => field ??= DigestRecipe + string.Join('\0', parts.Select(part =>
         $"{part.Expression?.Text} of {string.Join(',', part.Reads.Select(name => $"{name} {table.Find(name)?.Type.Spelling}"))}"))
-        + (MayHoldJsonb ? "\0jsonb-2" : "") + (trimmed == 0 ? "" : $"\0trimmed {trimmed:x}");
+        + (MayHoldJsonb ? "\0jsonb-2" : "") + (trimmed == 0 ? "" : $"\0trimmed {trimmed:x}")
+        + (MayUseRegex ? ExpressionTraits.RegexRecipe : "");
+
+    public bool MayUseRegex => parts.Any(part => ExpressionTraits.MayUseRegex(part.Expression));
 
     /// <summary>Before 0.4.0 the digests of equal jsonb values could differ. Another recipe has such an index rebuilt.</summary>
     public bool MayHoldJsonb => parts.Any(part => part.Expression?.Text.Contains("jsonb", StringComparison.OrdinalIgnoreCase) == true

@@ -25,7 +25,11 @@ internal sealed class TypedIndex(TableDeclaration table, IndexDeclaration declar
 
     /// <inheritdoc cref="DeclaredIndex.Recipe"/>
     public string Recipe => field ??= (IsOfNulls ? NullsRecipePrefix : RecipePrefix) + string.Join(
-        '\0', [IsInverted ? "gin" : "btree", declaration.Where?.Text, .. declaration.Parts.Select(RecipeOf), .. Columns.Select(RecipeOf)]);
+        '\0', [IsInverted ? "gin" : "btree", declaration.Where?.Text, .. declaration.Parts.Select(RecipeOf), .. Columns.Select(RecipeOf)])
+        + (MayUseRegex ? ExpressionTraits.RegexRecipe : "");
+
+    private bool MayUseRegex =>
+        !IsOfNulls && declaration.Parts.Select(part => part.Expression).Append(declaration.Where).Any(ExpressionTraits.MayUseRegex);
 
     public static bool Is(DeclaredIndex stored) => stored.Recipe.StartsWith(RecipePrefix, StringComparison.Ordinal);
 

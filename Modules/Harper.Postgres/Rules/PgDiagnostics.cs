@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 
@@ -28,7 +27,6 @@ internal static class PgDiagnostics
         OperationError known => known,
         OverflowException => PgError.Of("22003", "value out of range"),
         FormatException or KeyFormatException => PgError.BadArgument(failure.Message),
-        RegexMatchTimeoutException => PgError.Of("2201B", "the pattern took too long for one value: make it simpler"),
         _ => null,
     };
 

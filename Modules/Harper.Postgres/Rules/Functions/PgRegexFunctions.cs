@@ -11,24 +11,24 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
     public static IEnumerable<PgFunction> All =>
         [.. new PgRegexFunctions(isAscii: false).Functions, .. new PgRegexFunctions(isAscii: true).Functions.Select(AsciiFunctions.AsVariant)];
 
-    /// <summary>A regular expression may backtrack for seconds on each row, and only the coordinator can cancel the statement.</summary>
+    /// <summary>A regular expression may take seconds for each row, and only the coordinator can cancel the statement.</summary>
     private IEnumerable<PgFunction> Functions => Overloads.Select(function => function with { IsLocal = true });
 
     private IEnumerable<PgFunction> Overloads =>
     [
-        .. PgPatterns.Test("~", a => Compiled(a, "").IsMatch(a.Text(0))),
-        .. PgPatterns.Test("~*", a => Compiled(a, "i").IsMatch(a.Text(0))),
-        .. PgPatterns.Test("similar", a => Similar(a).IsMatch(a.Text(0))),
-        .. PgPatterns.Test("similar*", a => Similar(a, "i").IsMatch(a.Text(0))),
-        Strict("substring", "text text text > text", a => Similar(a).Substring(a.Text(0), a.Run)),
-        Strict("substring", "text text > text", a => Matches(a, "").Select(match => GroupsOf(match)[0]).FirstOrDefault()),
-        Strict("regexp_like", "text text text? > bool", a => Compiled(a, NotGlobal(a.Text(2))).IsMatch(a.Text(0))),
-        Strict("regexp_match", "text text text? > _text", a => Matches(a, NotGlobal(a.Text(2))).Select(GroupsOf).FirstOrDefault()),
-        Rows("regexp_matches", "text text text? > _text", a => FirstOrAll(a, a.Text(2)).Select(GroupsOf)),
+        .. PgPatterns.Test("~", a => Compiled(a, "").IsMatch(a.Text(0), a.Run)),
+        .. PgPatterns.Test("~*", a => Compiled(a, "i").IsMatch(a.Text(0), a.Run)),
+        .. PgPatterns.Test("similar", a => Similar(a).IsMatch(a.Text(0), a.Run)),
+        .. PgPatterns.Test("similar*", a => Similar(a, "i").IsMatch(a.Text(0), a.Run)),
+        Strict("substring", "text text text > text", a => FirstGroup(Similar(a).Matches(a.Text(0), 0, a.Run))),
+        Strict("substring", "text text > text", a => FirstGroup(Matches(a, ""))),
+        Strict("regexp_like", "text text text? > bool", a => Compiled(a, NotGlobal(a.Text(2))).IsMatch(a.Text(0), a.Run)),
+        Strict("regexp_match", "text text text? > _text", a => Matches(a, NotGlobal(a.Text(2))).Select(match => GroupsOf(match, a.Run)).FirstOrDefault()),
+        Rows("regexp_matches", "text text text? > _text", a => FirstOrAll(a, a.Text(2)).Select(match => GroupsOf(match, a.Run))),
         Strict("regexp_replace", "text text text text? > text", a => TextFunctions.Join("", Replaced(a, FirstOrAll(a, a.Text(3))), a.Run)),
         Strict("regexp_replace", "text text text int4 int4? text? > text", ReplacedFrom),
         Strict("regexp_count", "text text int4? text? > int4", a => Matches(a, NotGlobal(a.Text(3)), Parameter(a, 2, "start", 1)).Count()),
-        Strict("regexp_substr", "text text int4? int4? text? int4? > text", a => Occurrence(a, flagsIndex: 4)?.Value),
+        Strict("regexp_substr", "text text int4? int4? text? int4? > text", a => Substring(a)),
         Strict("regexp_instr", "text text int4? int4? int4? text? int4? > int4", a => Position(a)),
         Strict("regexp_split_to_array", "text text text? > _text", Split),
         Rows("regexp_split_to_table", "text text text? > text", Split),
@@ -44,41 +44,51 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
         return value >= min && value <= max ? (int)value : throw PgError.BadArgument($"invalid value for parameter \"{name}\": {value}");
     }
 
-    private static string?[] GroupsOf(Match match) =>
-        [.. match.Groups.Values.Skip(match.Groups.Count > 1 ? 1 : 0).Select(group => group.Success ? group.Value : null)];
+    private static string? FirstGroup(IEnumerable<RegexMatch> matches) =>
+        matches.FirstOrDefault() is { } match ? match.Text(Math.Min(match.GroupCount, 1)) : null;
 
-    private static IEnumerable<string> Replaced(PgArguments a, IEnumerable<Match> matches)
+    /// <summary>Nested groups can each repeat the whole text, so their memory is reserved first.</summary>
+    private static string?[] GroupsOf(RegexMatch match, SqlRun run)
+    {
+        if (match.GroupCount == 0) return [match.Text(0)];
+        var numbers = Enumerable.Range(1, match.GroupCount);
+        var length = numbers.Sum(number => match.Group(number) is { } group ? group.End - group.Start : 0L);
+        run.Make(sizeof(char) * Math.Max(0, length - (match.End - match.Start)));
+        return [.. numbers.Select(match.Text)];
+    }
+
+    private static IEnumerable<string> Replaced(PgArguments a, IEnumerable<RegexMatch> matches)
     {
         var (end, parts) = (0, Reference().Split(a.Text(2)));
         foreach (var match in matches)
         {
-            yield return a.Text(0)[end..match.Index];
+            yield return a.Text(0)[end..match.Start];
             foreach (var (place, part) in parts.Index())
-                yield return place % 2 == 0 || part == "\\" ? part : match.Groups[part == "&" ? 0 : part[0] - '0'].Value;
-            end = match.Index + match.Length;
+                yield return place % 2 == 0 || part == "\\" ? part : match.Text(part == "&" ? 0 : part[0] - '0') ?? "";
+            end = match.End;
         }
 
         yield return a.Text(0)[end..];
     }
 
     private PgRegex Compiled(PgArguments a, string flags) =>
-        a.Run.Compiled((isAscii ? "ascii regex " : "regex ") + flags, a.Text(1), (_, pattern) => RegexTranslator.Translate(pattern, flags, isAscii));
+        a.Run.Compiled((isAscii ? "ascii regex " : "regex ") + flags, a.Text(1), (_, pattern) => new PgRegex(pattern, flags, isAscii));
 
-    private SimilarPattern Similar(PgArguments a, string flags = "")
+    private PgRegex Similar(PgArguments a, string flags = "")
     {
         var escape = a.Text(2, "\\");
         var language = flags + (isAscii ? "ascii similar " : "similar ") + escape;
-        return a.Run.Compiled(language, a.Text(1), (_, pattern) => new SimilarPattern(pattern, escape, isAscii, flags));
+        return a.Run.Compiled(language, a.Text(1), (_, pattern) => new PgRegex(SimilarPattern.ToRegex(pattern, escape), flags, isAscii));
     }
 
     /// <param name="start">Counts code points from 1.</param>
-    private IEnumerable<Match> Matches(PgArguments a, string flags, int start = 1)
+    private IEnumerable<RegexMatch> Matches(PgArguments a, string flags, int start = 1)
     {
         var skipped = PgTextFunctions.Part(a.Text(0), 0, start - 1);
         return PgTextFunctions.Length(skipped) < start - 1 ? [] : Compiled(a, flags).Matches(a.Text(0), skipped.Length, a.Run);
     }
 
-    private IEnumerable<Match> FirstOrAll(PgArguments a, string flags) =>
+    private IEnumerable<RegexMatch> FirstOrAll(PgArguments a, string flags) =>
         Matches(a, flags).Take(flags.Contains('g', StringComparison.Ordinal) ? int.MaxValue : 1);
 
     private string ReplacedFrom(PgArguments a)
@@ -88,19 +98,20 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
         return TextFunctions.Join("", Replaced(a, occurrence == 0 ? matches : matches.Skip(occurrence - 1).Take(1)), a.Run);
     }
 
-    private Group? Occurrence(PgArguments a, int flagsIndex)
+    private string? Substring(PgArguments a) => Occurrence(a, flagsIndex: 4) is { } found ? a.Text(0)[found.Start..found.End] : null;
+
+    private RegexCapture? Occurrence(PgArguments a, int flagsIndex)
     {
         var group = Parameter(a, flagsIndex + 1, "subexpr", 0);
         var match = Matches(a, NotGlobal(a.Text(flagsIndex)), Parameter(a, 2, "start", 1)).ElementAtOrDefault(Parameter(a, 3, "n", 1) - 1);
-        if (match is { Groups.Count: 1 } && group == 1) return match;
-        return match?.Groups[group] is { Success: true } found ? found : null;
+        return match?.Group(match.GroupCount == 0 && group == 1 ? 0 : group);
     }
 
     private int Position(PgArguments a)
     {
         var isEnd = Parameter(a, 4, "endoption", 0, 1) == 1;
         if (Occurrence(a, flagsIndex: 5) is not { } found) return 0;
-        return PgTextFunctions.Length(a.Text(0)[..(found.Index + (isEnd ? found.Length : 0))]) + 1;
+        return PgTextFunctions.Length(a.Text(0)[..(isEnd ? found.End : found.Start)]) + 1;
     }
 
     private IEnumerable<string> Split(PgArguments a)
@@ -108,9 +119,9 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
         var (text, end) = (a.Text(0), 0);
         foreach (var match in Matches(a, NotGlobal(a.Text(2))))
         {
-            if (match.Length == 0 && (match.Index == end || match.Index == text.Length)) continue;
-            yield return text[end..match.Index];
-            end = match.Index + match.Length;
+            if (match.Start == match.End && (match.Start == end || match.Start == text.Length)) continue;
+            yield return text[end..match.Start];
+            end = match.End;
         }
 
         yield return text[end..];

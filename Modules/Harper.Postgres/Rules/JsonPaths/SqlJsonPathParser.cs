@@ -8,14 +8,14 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Parses the SQL/JSON path language.</summary>
 internal sealed partial class SqlJsonPathParser
 {
-    private const int MaxTokens = 1000;
+    private const int MaxTokens = 1000, MaxPatternChars = 16_384;
 
     /// <summary>The binary operators, from the lowest precedence to the highest.</summary>
     private static readonly string[][] Levels =
         [["||"], ["&&"], ["==", "!=", "<>", "<", "<=", ">", ">=", "starts", "like_regex"], ["+", "-"], ["*", "/", "%"]];
 
     private readonly Queue<string> _tokens;
-    private int _openFilters, _openSubscripts;
+    private int _openFilters, _openSubscripts, _patternChars;
 
     private SqlJsonPathParser(string text) => _tokens = new(Token().Matches(text).Select(match => match.Value).Take(MaxTokens + 1));
 
@@ -150,11 +150,13 @@ internal sealed partial class SqlJsonPathParser
     private PgRegex Pattern()
     {
         var pattern = Text();
+        if ((_patternChars += pattern.Length) > MaxPatternChars)
+            throw RegexReader.Invalid($"the patterns of a JSON path have at most {MaxPatternChars} characters");
         var flags = Take("flag") ? Text() : "";
         if (flags.Any(flag => !"ismxq".Contains(flag))) throw PgError.Syntax("unrecognized flag character in a like_regex predicate");
         if (flags.Contains('x') && !flags.Contains('q')) throw PgError.NotServed("the flag x of like_regex");
         var newlines = (flags.Contains('s'), flags.Contains('m')) switch { (true, true) => "w", (true, _) => "s", (_, true) => "n", _ => "p" };
-        return RegexTranslator.Translate(pattern, (flags.Contains('q') ? "q" : newlines) + (flags.Contains('i') ? "i" : ""), isAscii: false);
+        return new PgRegex(pattern, (flags.Contains('q') ? "q" : newlines) + (flags.Contains('i') ? "i" : ""), isAscii: false);
     }
 
     private PathNode.Predicate AsPredicate(PathNode node) => node as PathNode.Predicate ?? throw Unexpected();

@@ -12,10 +12,10 @@ internal sealed partial class SqlJsonPathRun
     /// <summary>Strict mode reads all items, so that it meets every error.</summary>
     public bool Exists(IEnumerable<JsonElement> items) => path.IsLax ? items.Any() : items.Aggregate(false, (_, _) => true);
 
-    private static bool? Compare(PathNode.Predicate test, JsonElement left, JsonElement right)
+    private bool? Compare(PathNode.Predicate test, JsonElement left, JsonElement right)
     {
         var text = left.ValueKind == JsonValueKind.String ? left.GetString() : null;
-        if (test.Pattern is { } pattern) return text is null ? null : pattern.IsMatch(text);
+        if (test.Pattern is { } pattern) return text is null ? null : pattern.IsMatch(text, run);
         if (test.Sign == "starts") return right.ValueKind == JsonValueKind.String ? text?.StartsWith(right.GetString()!, StringComparison.Ordinal) : null;
         if ((left.ValueKind == JsonValueKind.Null) != (right.ValueKind == JsonValueKind.Null)) return test.Sign == "!=";
         if (OrderOf(left, right) is not { } order) return null;
