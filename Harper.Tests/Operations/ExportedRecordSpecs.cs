@@ -135,7 +135,21 @@ public sealed class ExportedRecordSpecs(TransferNode shared) : IClassFixture<Tra
         Assert.All(made[1..], time => Assert.True(time.Year > 2024));
     }
 
+    [Fact]
+    public async Task Unquoted_empty_cells_should_not_turn_quoted_numbers_into_text()
+    {
+        var table = await NewTableAsync();
+        var data = "'id','age','zip','note'\\n'a','9','01067',\\n'b','77','10115',''\\n'c',,,'NULL'".Replace("'", "\\\"");
+        var job = await shared.JobAsync($$"""{"operation":"csv_data_load","table":"{{table}}","data":"{{data}}"}""");
+        var rows = await shared.DoAsync(Search(table, """["age","zip","note"]"""));
+        Assert.Equal(
+            """[{"age":9,"zip":"01067","note":null},{"age":77,"zip":"10115","note":""},{"age":null,"zip":null,"note":"NULL"}]""",
+            rows.ToJsonString());
+        Assert.Contains("'quotes': 'text'", (string?)job["message"], StringComparison.Ordinal);
+    }
+
     [Theory]
+    [InlineData("""[{"id":"a","v":"10115"},{"id":"b","v":null}]""", """["id","v"]""", "'quotes': 'text'", """ "quotes":"text" """)]
     [InlineData("""[{"id":1,"v":"[1]"}]""", """["id","v"]""", "'types': {\"v\": \"String\"}", """ "types":{"v":"String"}""")]
     [InlineData("""[{"id":"1","v":"10115"}]""", """["id","v"]""", "'quotes': 'text'", """ "quotes":"text" """)]
     [InlineData("""[{"id":1," w":2}]""", """["*"]""", "'columns': {\"w\": \" w\"}", """ "columns":{"w":" w"}""")]

@@ -15,7 +15,7 @@ public sealed class CsvSurvey
     private readonly CsvLayout _layout;
     private readonly LoadOptions _options;
     private readonly ColumnEvidence[] _evidence;
-    private bool _hasBareText, _hasBare, _hasFormattedKeys;
+    private bool _hasBareText, _hasBare, _hasBareValue, _hasFormattedKeys;
     private long _short;
     private int _firstShort;
     private CsvRow _last;
@@ -50,6 +50,8 @@ public sealed class CsvSurvey
         // Some programs quote only texts, as this node's own exports do. In their files each cell shows its own type.
         var showsTypes = _options.QuotedIsText != false && _layout.WithQuotes && _hasBare && !_hasBareText;
         var quotedIsText = _options.QuotedIsText ?? showsTypes;
+        // Others quote every value but null, so empty cells alone do not show that quoted numbers are texts.
+        var quotesAllValues = _layout.WithQuotes && !_hasBareValue && _options.QuotedIsText is null;
         var numeric = _evidence.Where(column => column.IsNumeric).ToList();
         var (points, commas) = (numeric.Any(column => column.HasPoints), numeric.Any(column => column.HasCommas));
         bool? fileHasCommas = points == commas ? null : commas;
@@ -57,13 +59,18 @@ public sealed class CsvSurvey
         ImmutableArray<CellRules> rules = [.. _evidence.Select((column, i) =>
         {
             var spelled = column.Rules(_first.Rules[i] with { QuotedIsText = quotedIsText }, _layout, fileHasCommas);
-            if (column.AsInTable(spelled, textNulls) is { } known) return known;
-            return showsTypes ? spelled : column.Typed(spelled, textNulls, again.Where(row => Counts(row, i)).Select(row => (row.Cells[i], row)));
+            var values = again.Where(row => Counts(row, i)).Select(row => (row.Cells[i], row));
+            if (!showsTypes) return Inferred(spelled);
+            if (quotesAllValues && Inferred(spelled with { QuotedIsText = false }) is { Kind: ColumnKind.Float or ColumnKind.Boolean } typed)
+                return typed;
+            return column.AsInTable(spelled, textNulls) ?? spelled;
+
+            CellRules Inferred(CellRules from) => column.AsInTable(from, textNulls) ?? column.Typed(from, textNulls, values);
         })];
         if (_hasFormattedKeys) RefuseDuplicateKeys(rules[_first.KeyIndex], again);
         var notes = ImmutableArray.CreateBuilder<string>();
         for (var i = 0; i < _evidence.Length; i++) notes.AddRange(_evidence[i].Notes(rules[i]));
-        if (_layout.WithQuotes && !_hasBare && _options.QuotedIsText is null && rules.Any(rule => rule.Kind is ColumnKind.Float or ColumnKind.Boolean))
+        if (quotesAllValues && rules.Any(rule => rule.Kind is ColumnKind.Float or ColumnKind.Boolean))
             notes.Add("Every value stands in quotes, and those that look like numbers were read as numbers: say 'quotes': 'text' to keep them as they are");
         if (_options is { IsOfSheet: true, QuotedIsText: false })
             notes.Add("Texts that look like numbers, such as 1.10 or (12), were read as numbers where their column has no other values: 'quotes' chooses that");
@@ -125,6 +132,7 @@ public sealed class CsvSurvey
         {
             if (quoted[i]) continue;
             _hasBare = true;
+            _hasBareValue |= cells[i] is not "";
             _hasBareText |= cells[i] is not ("" or "true" or "false") && SpelledNumber.Read(cells[i]) == NumberMarks.None && !CellCoercion.IsJsonNumber(cells[i]);
         }
     }
