@@ -40,6 +40,10 @@ internal sealed class ViewScope(IReadView view, ReplicationPositions positions) 
         if (Watch is not null && Until is { } until && !(Watch.First <= until)) Watch.First = until;
     }
 
+    /// <inheritdoc cref="RuleScope.Read"/>
+    public IEnumerable<RelatedRow> RowsAt(TableDefinition table, AttributeDefinition attribute, RecordKey value) =>
+        Read(table, attribute, value);
+
     protected override IEnumerable<RelatedRow> Read(TableDefinition table, AttributeDefinition attribute, RecordKey value) =>
         attribute.Name != table.PrimaryKey ? ReadIndex(table, attribute, value) : view.TryRead(table, value, out var record) ? [RowOf(record)] : [];
 

@@ -30,6 +30,7 @@ internal sealed class PgRecords(
     private readonly PgTable _table = plan.Table;
     private readonly string _key = plan.Table.Definition.PrimaryKey;
     private readonly ShapeCache _shapes = declared?.Shapes ?? new();
+    private readonly RolePolicyCheck? _policy = RolePolicyCheck.For(plan.Table, data);
 
     /// <summary>The attributes that a new record needs, each with its place among the inserted columns, or -1.</summary>
     private readonly (string Name, int Place)[] _required = declared is not null ? [] :
@@ -222,6 +223,7 @@ internal sealed class PgRecords(
         }
 
         Pending.Admit(_table);
+        if (_policy is not null) Pending = _policy.Check(Pending, before, after: null);
         Pending = Pending.With(_table, row[0]!, null, write, default);
         if (_met.TryGetValue(row[0]!, out var turn)) _met[KeyOf(change.After!.Value)] = turn;
         _moved.Add((change, row));
@@ -342,6 +344,7 @@ internal sealed class PgRecords(
         Pending.Admit(_table);
         var filled = access.Filled(write, before, data.Caller.Rules);
         var (after, bytes) = (write.Mode == WriteMode.Delete ? default(EncodedRecord?) : After(before, filled.Value), Pending.BytesWithTemporary);
+        if (_policy is not null) Pending = _policy.Check(Pending, before, after);
         Pending = Pending.With(_table, key, after, write, sent);
         var shown = plan.Returning is null ? EncodedRecord.Empty : after ?? before!.Value;
         lowering.Run.Hold(Math.Max(0, Pending.BytesWithTemporary - bytes) + shown.Values.Length);

@@ -29,6 +29,8 @@ internal sealed class RoutineRunner(PgSession session)
     private int _calls;
     private bool _isRestricted;
 
+    public DefinerRights Rights => field ??= new(session);
+
     public int Depth => _frame?.Depth ?? 0;
 
     /// <summary>Set while the innermost routine is stable or immutable.</summary>
@@ -46,11 +48,17 @@ internal sealed class RoutineRunner(PgSession session)
         var (routine, outer, caller, before) = (call.Declaration, _frame, session.Caller, _transaction.Settings);
         call.Cancellation.ThrowIfCancellationRequested();
         call.Routine.RequireOwnDatabase(before);
-        if (call.Trigger is null) RequireExecute(routine, caller);
+        if (call.Trigger is null && !Rights.MayExecute(routine))
+            throw PgError.Of("42501", $"permission denied for {routine.Kind} {routine.Name}");
         if (call.Routine.IsSkippedFor(call.Arguments)) return null;
         if (Depth >= MaxDepth) throw PgError.Of("54001", $"stack depth limit exceeded: calls can be nested {MaxDepth} deep");
         var mayEnd = routine is { IsProcedure: true, Language: not "sql", IsSecurityDefiner: false, Settings: [] } && MayEndTransaction;
         var definer = routine.IsSecurityDefiner && routine.Owner != UserOf(caller) ? OwnerOf(routine) : null;
+        if (definer is not null) RefuseUnauthorizedRows(routine);
+
+        // A DO block has no id, and is a part of the code that runs it.
+        var author = routine.Id is "" ? null : routine.Owner;
+        using var rights = definer is null ? Rights.LimitTo(author, call.Routine.Database) : Rights.Enter(definer);
         _frame = new Frame(routine, Depth + 1, snapshot, mayEnd, definer is not null || _isRestricted || outer?.HasOtherUser == true);
 
         // Only the trigger's own function sees its transition tables.
@@ -64,10 +72,10 @@ internal sealed class RoutineRunner(PgSession session)
         try
         {
             if (changesStack || ++_calls % CallsPerYield == 0) await Task.Yield();
-            if (definer is not null) Become(definer, routine.Owner);
+            if (definer is not null) SetCurrentUser(routine.Owner);
             foreach (var (name, value) in routine.Settings) _transaction.Set(name, value, isLocal: true);
-            using var host = definer is null ? null : session.HostOf(routine.Name, call.Cancellation);
-            var isSame = ReferenceEquals(call.Context.Settings, _transaction.Settings);
+            using var host = rights is null ? null : session.HostOf(routine.Name, call.Cancellation);
+            var isSame = host is null && ReferenceEquals(call.Context.Settings, _transaction.Settings);
             call = call with { MayEndTransaction = mayEnd, Context = isSame ? call.Context : _transaction.ContextOf(host ?? call.Context.Host) };
             _transaction.ForbidReplay();
             return await RoutineLanguages.Of(routine).RunAsync(call, session).ConfigureAwait(false);
@@ -78,7 +86,7 @@ internal sealed class RoutineRunner(PgSession session)
             _transaction.HasUncheckedCallerWrites = hadCallerWrites;
             if (leavesRules) _transaction.Define(DefinerWrites.Exempted(pending, _transaction.Pending));
             _transaction.TriggerState = trigger;
-            if (definer is not null) Become(caller, before.CurrentUser);
+            if (definer is not null) SetCurrentUser(before.CurrentUser);
             if (routine.Settings is not []) Restore(routine, before, setsBefore);
             _transaction.ForbidReplay();
             if (changesStack) await Task.Yield();
@@ -88,10 +96,11 @@ internal sealed class RoutineRunner(PgSession session)
     /// <summary>Runs another user's query with that user's rights. It may leave nothing that the session would run with its own.</summary>
     public async Task<T> RunRestrictedAsync<T>(Caller user, Func<Task<T>> run)
     {
-        var (caller, before, wasRestricted) = (session.Caller, _transaction.Pending, _isRestricted);
+        var (before, wasRestricted) = (_transaction.Pending, _isRestricted);
         var restoreSettings = _transaction.SaveSettings();
         _isRestricted = true;
-        Become(user, user.User!);
+        using var rights = Rights.Enter(user);
+        SetCurrentUser(user.User!);
         try
         {
             var result = await run().ConfigureAwait(false);
@@ -101,7 +110,7 @@ internal sealed class RoutineRunner(PgSession session)
         }
         finally
         {
-            (session.Caller, _isRestricted) = (caller, wasRestricted);
+            _isRestricted = wasRestricted;
             restoreSettings();
             _transaction.ForbidReplay();
         }
@@ -152,13 +161,14 @@ internal sealed class RoutineRunner(PgSession session)
         if (!MayBeRetried) SendNotices();
     }
 
-    /// <summary>Null for the holder of a token or key, whose name may equal that of a stored user.</summary>
-    public static string? UserOf(Caller caller) => caller.Pass is null ? caller.User : null;
+    /// <summary>Null for the holder of a token or key, whose name may equal that of a stored user, and for limited rights.</summary>
+    public static string? UserOf(Caller caller) => caller is { Pass: null, Acting: false } ? caller.User : null;
 
-    public static void RequireExecute(RoutineDeclaration routine, Caller caller)
+    private void RefuseUnauthorizedRows(RoutineDeclaration routine)
     {
-        if (!caller.SuperUser && !routine.MayBeCalledBy(UserOf(caller)))
-            throw PgError.Of("42501", $"permission denied for {routine.Kind} {routine.Name}");
+        if (_transaction.Pending.UnauthorizedTable is not { } table) return;
+        throw PgError.Of("42501", $"cannot call the SECURITY DEFINER {routine.Kind} {routine.Name} after a write to \"{table}\" "
+            + "that has not passed its row-level security policy: write the rows that authorize it first, or commit first");
     }
 
     private void SendNotices()
@@ -170,11 +180,7 @@ internal sealed class RoutineRunner(PgSession session)
     private Caller OwnerOf(RoutineDeclaration routine) => session.Parts.FindUser(routine.Owner)
         ?? throw PgError.Of("42501", $"the owner of {routine.Kind} {routine.Name} is no active user: change it with OWNER TO");
 
-    private void Become(Caller caller, string user)
-    {
-        session.Caller = caller;
-        _transaction.Set(settings => settings.AsUser(user), isLocal: true);
-    }
+    private void SetCurrentUser(string user) => _transaction.Set(settings => settings.AsUser(user), isLocal: true);
 
     private void Restore(RoutineDeclaration routine, PgSettings before, SessionSets setsBefore)
     {

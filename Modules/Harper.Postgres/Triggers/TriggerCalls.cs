@@ -155,6 +155,7 @@ internal sealed class TriggerCalls(PgSession session)
     private async ValueTask<bool> HoldsAsync(WriteTarget target, TriggerDeclaration trigger, object?[]? old, object?[]? row, CancellationToken cancellation)
     {
         if (trigger.Condition is not { } condition) return true;
+        using var rights = session.Routines.Rights.LimitTo(trigger.Creator, target.Database.Value);
         var statement = Conditions.GetValue(condition, static text => PgParser.Parse(new TriggerCondition(text).Query)[0]);
         var prepared = new PgPrepared(statement, [target.RowType, target.RowType], null) { Cached = session.Parts.Statements.Add(statement, statement) };
         var result = await session.Runner.RunNestedAsync(prepared, [old, row], cancellation).ConfigureAwait(false);
@@ -175,6 +176,7 @@ internal sealed class TriggerCalls(PgSession session)
             New = (object?[]?)row?.Clone(),
             AssignedColumns = operation.Assigned,
         };
+        using var rights = session.Routines.Rights.LimitTo(trigger.Creator, target.Database.Value);
         using var level = Enter(tables, _inUse.Count);
         using var host = session.HostOf(trigger.Name, cancellation);
         var context = _transaction.ContextOf(host);

@@ -36,6 +36,9 @@ internal sealed record TriggerDeclaration(string Name, TriggerEvents Events, str
     /// <summary>Null unless it is a constraint trigger.</summary>
     public Deferral? Deferral { get; init; }
 
+    /// <summary>Limits its rights within a SECURITY DEFINER function. Null for a super_user, and before release 0.5.0.</summary>
+    public string? Creator { get; init; }
+
     public string? Comment { get; init; }
 
     internal IEnumerable<string> ConditionRoutines => RoutineReferences.IdsIn(Condition);

@@ -56,6 +56,9 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <summary>The tables to which a SECURITY DEFINER function has written rows that the session's user may not be allowed to see.</summary>
     public ImmutableHashSet<TableName> DefinerTables { get; init; } = [];
 
+    /// <summary>A table with a buffered row that has not passed the caller's policy, and that the commit checks again.</summary>
+    public TableName? UnauthorizedTable { get; init; }
+
     /// <summary>The tables with a large load whose foreign keys are left to the leader.</summary>
     public ImmutableHashSet<string> LoadedTables { get; init; } = [];
 

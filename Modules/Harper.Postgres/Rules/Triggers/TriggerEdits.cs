@@ -96,7 +96,8 @@ internal sealed class TriggerEdits(SchemaDraft draft, string name)
 
         var columns = create.Columns.ConvertAll(column => SchemaDraft.Column(Table, column).Number);
         if (columns.Distinct().Count() < columns.Count) throw PgError.Of("42701", "a column is specified more than once");
-        Replace(trigger.Name, trigger with { Columns = [.. columns], Comment = replaced?.Comment });
+        var creator = draft.Catalog.Sight.SuperUser ? null : draft.User ?? "";
+        Replace(trigger.Name, trigger with { Columns = [.. columns], Creator = creator, Comment = replaced?.Comment });
     }
 
     private TriggerDeclaration WithFunction(TriggerDeclaration trigger, PgName[] path)

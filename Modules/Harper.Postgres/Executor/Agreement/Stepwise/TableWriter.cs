@@ -52,7 +52,7 @@ internal sealed class TableWriter(StepScope scope, TableOperation operation, Aft
         var given = rows;
         if (operation.Kind == TriggerEvents.Insert)
             given = await scope.RunAsync(_target, step => rows.ConvertAll(row => row with { New = step.WithDefaults(row.New!.Value) })).ConfigureAwait(false);
-        else if (IsRowByRow) await scope.RunAsync(_target, step => step.Current(rows[0])).ConfigureAwait(false);
+        else if (IsRowByRow) await scope.RunAsync(_target, step => step.CheckTarget(rows[0], operation.IsAction)).ConfigureAwait(false);
 
         var (kept, bytes) = (new List<RowVersions>(), 0L);
         foreach (var row in given)

@@ -16,7 +16,7 @@ internal sealed class Upsert(StepScope scope, WriteLowering plan, StatementQueri
             .ConfigureAwait(false);
         while (rows is not [])
         {
-            var run = await scope.RunAsync(target, step => NextRun(step, target, rows)).ConfigureAwait(false);
+            var run = await scope.RunAsync(target, step => NextRun(step, target, rows, inserts.IsRowByRow)).ConfigureAwait(false);
             rows.RemoveRange(0, run.Consumed);
             await inserts.NoteWrittenAsync(run.Inserted).ConfigureAwait(false);
             if (run.Conflicts is []) continue;
@@ -25,7 +25,7 @@ internal sealed class Upsert(StepScope scope, WriteLowering plan, StatementQueri
     }
 
     /// <summary>Inserts the first rows, and locks the conflicting rows of those that follow, up to the next one that could be inserted.</summary>
-    private Run NextRun(WriteStep step, WriteTarget target, List<RowVersions> rows)
+    private Run NextRun(WriteStep step, WriteTarget target, List<RowVersions> rows, bool hasFired)
     {
         var declared = new DeclaredRecords(plan, step.Constraints, scope.Session.Caller);
         var (inserted, conflicts) = (new List<RowVersions>(), new List<RowAtHand>());
@@ -41,6 +41,7 @@ internal sealed class Upsert(StepScope scope, WriteLowering plan, StatementQueri
                 continue;
             }
 
+            step.CheckProposed(row, hasFired);
             if (updates is null) continue;
 
             // Only the update of an earlier conflict shows whether this row meets the same one a second time.

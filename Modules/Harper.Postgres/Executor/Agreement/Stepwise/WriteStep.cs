@@ -49,6 +49,8 @@ internal sealed class WriteStep : IDisposable
 
     private RowRights? Policies => field ??= _session.Caller.Rules?.UnderPolicies(_target.Database, _table);
 
+    private RolePolicyCheck? RolePolicy => field ??= RolePolicyCheck.For(Table, Host.Session);
+
     public EncodedRecord WithDefaults(EncodedRecord row) => DefaultValues.Fill(row, _declared, Judge);
 
     /// <summary>A new row with its defaults, its generated values and its key. It has passed NOT NULL and CHECK.</summary>
@@ -67,11 +69,29 @@ internal sealed class WriteStep : IDisposable
     {
         var change = new RowChange(_table, _target.KeyOf(completed), null, Filled(completed, before: null));
         Policies?.Check(Table, null, change.After!.Value, isRead);
+        CheckRolePolicy(change);
         var isRandom = _table.PrimaryKey == TableDeclaration.HiddenKey;
         if (!isRandom && Rows.Read(_table, change.Key) is not null) throw Constraints.KeyTaken(_table, change.Key);
         Judge.Locks?.AddWrite(_table, new LocalWrite(_table.Name, change.Key, WriteMode.Insert, completed) { HasRandomKey = isRandom });
         Write(change, completed, WriteSource.Complete);
         return new RowVersions(null, change.After, []);
+    }
+
+    /// <summary>Checks a row that ON CONFLICT keeps out of the table.</summary>
+    /// <param name="hasFired">A BEFORE trigger may have acted on it.</param>
+    public void CheckProposed(EncodedRecord completed, bool hasFired)
+    {
+        var row = Filled(completed, before: null);
+        Policies?.Check(Table, null, row);
+        if (hasFired) RolePolicy?.Check(Rows.Pending, before: null, row);
+    }
+
+    /// <summary>Checks a row before its BEFORE triggers, which may act on it and then skip it.</summary>
+    public EncodedRecord CheckTarget(RowVersions row, bool isAction)
+    {
+        var stored = Current(row);
+        if (!isAction) RolePolicy?.CheckTarget(Rows.Pending, stored, isDelete: row.New is null);
+        return stored;
     }
 
     /// <summary>Updates or deletes a row that the statement has locked.</summary>
@@ -90,6 +110,7 @@ internal sealed class WriteStep : IDisposable
             if (Rows.Read(_table, change.Key) is not null) throw Constraints.KeyTaken(_table, change.Key);
         }
 
+        if (!isAction) CheckRolePolicy(change);
         Judge.LockChanged(change, isAction ? LockPurpose.Action : LockPurpose.Change);
         Write(change, patch, isAction ? WriteSource.Action : WriteSource.Complete);
         return row with { New = after };
@@ -105,6 +126,15 @@ internal sealed class WriteStep : IDisposable
     }
 
     public void Dispose() => Dependencies?.Dispose();
+
+    /// <summary>A change of the primary key counts as a delete and an insert, as it does at the commit.</summary>
+    private void CheckRolePolicy(RowChange change)
+    {
+        if (RolePolicy is not { } policy) return;
+        var isMoved = change.MovedFrom is not null;
+        if (isMoved) policy.Check(Rows.Pending, change.Before, after: null);
+        policy.Check(Rows.Pending, isMoved ? null : change.Before, change.After);
+    }
 
     private bool AreSame(EncodedRecord one, EncodedRecord other)
     {
