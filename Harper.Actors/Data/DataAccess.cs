@@ -51,11 +51,8 @@ public sealed class DataAccess(
 
     internal List<NodeName> PeersWithoutRenames => spread?.Peers.WithoutRenames() ?? [];
 
-    internal bool AllKnowWriteIntents => spread?.Peers.AllKnowWriteIntents() ?? true;
-
-    internal bool AllKnowOnlineSchemas => spread?.Peers.AllKnowOnlineSchemas() ?? true;
-
-    internal bool AllKnowExtendedSchemas => spread?.Peers.AllKnowExtendedSchemas() ?? true;
+    /// <summary>Whether the cluster version allows the features of a release (ADR 61).</summary>
+    internal bool ClusterRuns(Version release) => spread?.Peers.ClusterVersion.IsAtLeast(release) ?? true;
 
     internal bool CanRenameInPlace(DatabaseName database) => spread?.Peers.CanRenameInPlace(database) ?? true;
 

@@ -1,4 +1,5 @@
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -46,7 +47,7 @@ public sealed class EdgeIntentSpecs
         await Wait.UntilAsync(() => IntentsOf(edge) is [], "the intents are resolved");
         Assert.Contains(after, await reader.AskAsync(Totals));
 
-        await Wait.UntilAsync(() => hub.Running.Data!.AllKnowWriteIntents, "the nodes have met");
+        await Wait.UntilAsync(() => hub.Running.Data!.ClusterRuns(ClusterVersion.V040), "the nodes have met");
         Assert.EndsWith("UPDATE 20; ready T", await large.AskAsync("BEGIN; UPDATE sale SET n = 2"));
         Assert.Equal(filtered == "sale", IntentsOf(hub) is []);
     }

@@ -34,7 +34,7 @@ public sealed class TypeCatalogSpecs
     [Fact]
     public void A_multidimensional_array_should_not_be_stored_before_all_members_are_upgraded()
     {
-        var settings = new PgSettings("admin", "data") { AllKnowExtendedSchemas = () => false };
+        var settings = new PgSettings("admin", "data") { MayStoreExtendedValues = () => false };
         var context = new PgContext(host: null, settings, DateTimeOffset.UnixEpoch);
         var column = new PgStoredValues(PgType.Int4.Column!.Array, PgType.Int4.Array);
         Assert.NotNull(column.Write(PgMatrix.Of([1], [7d]), context));
@@ -55,7 +55,7 @@ public sealed class TypeCatalogSpecs
     [InlineData(true)]
     public void A_real_should_keep_a_negative_zero_once_all_members_are_upgraded(bool areUpgraded)
     {
-        var settings = new PgSettings("admin", "data") { AllKnowExtendedSchemas = () => areUpgraded };
+        var settings = new PgSettings("admin", "data") { MayStoreExtendedValues = () => areUpgraded };
         var context = new PgContext(host: null, settings, DateTimeOffset.UnixEpoch);
         var column = new PgStoredValues(PgType.Float4.Column!, PgType.Float4);
         Assert.Equal(areUpgraded, double.IsNegative((double)column.Write(double.NegativeZero, context)!));

@@ -1,6 +1,7 @@
 using System.Text;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Tests.Components;
 using Harper.Tests.Support;
 using Xunit;
@@ -330,7 +331,7 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
     {
         var leader = await Voters.LeaderAsync(voters.Nodes);
         var follower = voters.Nodes.First(node => node != leader);
-        await Wait.UntilAsync(() => voters.Nodes.TrueForAll(node => node.Running.Data!.AllKnowWriteIntents), "all nodes have met");
+        await Wait.UntilAsync(() => voters.Nodes.TrueForAll(node => node.Running.Data!.ClusterRuns(ClusterVersion.V040)), "all nodes have met");
         var probe = await LogInAsync(follower.Address);
         await RunAsync(probe, $"CREATE TABLE {table} (id int PRIMARY KEY, n int, u int UNIQUE, up int REFERENCES {table}) {options}");
         await RunAsync(probe, $"INSERT INTO {table} SELECT i, 0, i FROM generate_series(1, 30) i");

@@ -9,6 +9,7 @@ using Harper.Actors.Node;
 using Harper.Actors.Transport;
 using Harper.Core.Consensus;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Metrics;
 using Harper.Core.Operations;
 using Harper.Core.Wire;
@@ -30,7 +31,7 @@ internal sealed class ConsensusFeature : IConsensus
     private readonly MembershipView _view;
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<AgreedTopic, Func<IAgreedMachine>> _machines = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _canVote = new(), _isOlder = new(), _lacksReadLeases = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _canVote = new(), _isOlder = new();
     private readonly ConcurrentDictionary<AgreedTopic, RelayGuard?> _guards = new();
     private ConsensusParts? _parts;
     private volatile Started? _started;
@@ -60,7 +61,7 @@ internal sealed class ConsensusFeature : IConsensus
     public bool IsLeaderDistant => _started?.IsLeaderDistant() == true;
 
     public IEnumerable<NodeName> OlderVoters =>
-        _started is { Keeper.IsVoter: true } started ? started.OtherVoters().Where(name => _isOlder.GetValueOrDefault(name, true)) : [];
+        _started is { Keeper.IsVoter: true } started ? started.OtherVoters().Where(MayBeOlder) : [];
 
     /// <summary>What this node tells each peer that it replicates with, which may be cut off again before the voters have greeted it.</summary>
     public IEnumerable<string> Traits => _started?.IsSeated() == true ? [WireCapabilities.Seated] : [];
@@ -71,10 +72,12 @@ internal sealed class ConsensusFeature : IConsensus
     private Started Running => _started ?? Begin();
 
     /// <inheritdoc cref="Agreement.AgreementParts.MayAskForReadLeases"/>
-    public bool MayAskForReadLeases() => !_lacksReadLeases.Any(peer => peer.Value && _view.Current.Plan.Find(peer.Key) is not null);
+    public bool MayAskForReadLeases() => _view.Versions.Cluster is var version
+        && !version.Before(ClusterVersion.V040).Any(peer => version.Runs(peer, ClusterVersion.V020));
 
     /// <inheritdoc cref="Agreement.AgreementParts.MayGrantReadLeases"/>
-    public bool MayGrantReadLeases() => MayAskForReadLeases() && (OtherVoters ?? []).All(_lacksReadLeases.ContainsKey);
+    public bool MayGrantReadLeases() => MayAskForReadLeases()
+        && (OtherVoters ?? []).All(voter => _view.Versions.Cluster.Runs(voter, ClusterVersion.V040));
 
     /// <summary>Runs when the node is about to stop, while it can still reach the leader.</summary>
     public Func<Task> Leaving { get; set; } = () => Task.CompletedTask;
@@ -173,12 +176,14 @@ internal sealed class ConsensusFeature : IConsensus
     {
         if (_parts is { } parts && name.Announcement?.Capabilities.Contains(WireCapabilities.Seated) == true) ConsensusFolder.NoteGroup(parts.Folder);
         var canVote = name.Announcement?.Capabilities.Contains(WireCapabilities.Consensus) == true;
-        _lacksReadLeases[peer] = canVote && !name.Announcement!.Capabilities.Contains(WireCapabilities.ReadLeases);
         _isOlder[peer] = canVote && !name.Announcement!.Capabilities.Contains(WireCapabilities.Attached);
         if (_canVote.TryGetValue(peer, out var known) && known == canVote) return;
         _canVote[peer] = canVote;
         Wake();
     }
+
+    /// <summary>Only a handshake tells the two releases of 0.2.0 apart.</summary>
+    private bool MayBeOlder(NodeName peer) => _isOlder.GetValueOrDefault(peer, !_view.Versions.Cluster.Runs(peer, ClusterVersion.V030));
 
     public IEnumerable<string> Alarms() => _started is { } started ? ConsensusReport.Alarms(started.Keeper) : [];
 

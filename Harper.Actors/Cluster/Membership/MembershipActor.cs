@@ -21,6 +21,9 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     /// <summary>Copies ring no bell, because merged rows are not logged (rule 9). So this actor also checks the positions, this often.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How long a peer gets to report its own release, before this node stores what the peer has announced.</summary>
+    private static readonly TimeSpan ReportPatience = TimeSpan.FromSeconds(3);
+
     /// <summary>After so many looks without a commit, it checks only once a second.</summary>
     private const int CalmLooks = 40;
 
@@ -47,6 +50,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     /// <summary>A reading that began before a write does not show it, so that write is answered after the next one.</summary>
     private int _answersBeforeRead;
     private int _calm;
+    private int _commits;
     private bool _reading;
     private bool _readAgain;
     private bool _writingSelf;
@@ -141,6 +145,12 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
             _settings = _settings with { Authority = _view.Authority };
             Publish(_view.Current.Records);
         });
+        Receive<MembershipProtocol.ReleaseAnnounced>(_ =>
+        {
+            Timers.StartSingleTimer(ReportsDue.Instance, ReportsDue.Instance, ReportPatience);
+            Read();
+        });
+        Receive<ReportsDue>(_ => Read());
         Receive<NotMade>(OnNotMade);
         Receive<Committed>(OnCommitted);
     }
@@ -192,12 +202,25 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         foreach (var (asker, changed) in _answers.Take(_answersBeforeRead)) asker.Tell(new MembershipProtocol.Written(changed));
         _answers.RemoveRange(0, _answersBeforeRead);
         if (_readAgain) Read();
+        else StoreVersions(records);
     }
+
+    /// <summary>A patch must not create this node's record, or bring it back after a removal.</summary>
+    private void StoreVersions(NodeRecords records)
+    {
+        if (_commits > 0 || _settings.Url is null || records.Find(_settings.Self) is not { IsUsable: true, IsLeaving: false }) return;
+        var changes = _view.Versions.OwnChanges(isQuiet: !Timers.IsTimerActive(ReportsDue.Instance));
+        if (!changes.IsEmpty) Commit(_table.UpdateOwnAsync(changes), ActorRefs.Nobody);
+    }
+
+    /// <summary>The first write of this node's record includes its release, so that no member sees the record without it.</summary>
+    private ImmutableArray<NodeField> WithRelease(ImmutableArray<NodeField> changes, NodeRecord? own) =>
+        own is null ? changes.Add(VersionReport.ToField([new(_settings.Self, ClusterVersion.Own, 1)])) : changes;
 
     private void Publish(NodeRecords records)
     {
         _published = true;
-        foreach (var action in NodeRecordGossip.Decide(_settings, records, _routes)) Run(action);
+        foreach (var action in NodeRecordGossip.Decide(_settings, records, _routes)) Run(action, records);
         if (!records.IsRemoved(_settings.Self)) _setAside.OnMember();
         _toldRemoved &= records.IsRemoved(_settings.Self);
         var before = _view.Current.Plan;
@@ -216,13 +239,13 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         _log.Error("Database {Database}, which is to be received, could not be made: {Reason}", failed.Database, failed.Reason);
     }
 
-    private void Run(GossipAction action)
+    private void Run(GossipAction action, NodeRecords records)
     {
         switch (action)
         {
             case GossipAction.Write write when !_writingSelf:
                 _writingSelf = true;
-                Commit(_table.WriteAsync(write.Name, write.Changes), ActorRefs.Nobody, self: true);
+                Commit(_table.WriteAsync(write.Name, WithRelease(write.Changes, records.Find(write.Name))), ActorRefs.Nobody, self: true);
                 break;
             case GossipAction.TellRemoved when !_toldRemoved:
                 _toldRemoved = true;
@@ -241,7 +264,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
             return;
         }
         var own = _view.Current.Records.Find(_settings.Self);
-        var changes = NodeRecordGossip.OwnChanges(_settings, own, _routes);
+        var changes = WithRelease(NodeRecordGossip.OwnChanges(_settings, own, _routes), own);
         var terms = PeerTerms.Replace(own?.Terms ?? [], introduce.Terms);
         if (own?.Find(PeerTerms.Field) is not null || !terms.IsEmpty) changes = changes.Add(PeerTerms.ToField(terms));
         _view.NoteIntroduction(introduce.Peer);
@@ -264,12 +287,16 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         Sender.Tell(new MembershipProtocol.Written(true));
     }
 
-    private void Commit(Task<CommitResult> commit, IActorRef asker, bool self = false) =>
+    private void Commit(Task<CommitResult> commit, IActorRef asker, bool self = false)
+    {
+        _commits++;
         commit.PipeTo(Self, success: result => new Committed(result, asker, self),
             failure: error => new Committed(new CommitResult.Rejected(CommitRejection.StoreFailed, error.GetBaseException().Message), asker, self));
+    }
 
     private void OnCommitted(Committed committed)
     {
+        _commits = Math.Max(0, _commits - 1);
         if (committed.OwnRecord) _writingSelf = false;
         if (committed.Result is CommitResult.Rejected rejected)
         {
@@ -302,6 +329,8 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     private sealed record Opened { public static readonly Opened Instance = new(); }
     private sealed record OpenFailed(string Reason);
     private sealed record Look : INotInfluenceReceiveTimeout { public static readonly Look Instance = new(); }
+    private sealed record ReportsDue { public static readonly ReportsDue Instance = new(); }
+
     private sealed record LogMoved { public static readonly LogMoved Instance = new(); }
     private sealed record DatabasesChanged { public static readonly DatabasesChanged Instance = new(); }
     private sealed record RecordsRead(NodeRecords Records);

@@ -42,6 +42,12 @@ public static class MembershipProtocol
 
     public sealed record Failed(string Reason) : IEvent;
 
+    /// <summary>A peer has announced a release that the node records may lack.</summary>
+    internal sealed record ReleaseAnnounced
+    {
+        public static readonly ReleaseAnnounced Instance = new();
+    }
+
     /// <summary>The view holds a new authority of this node's certificate.</summary>
     internal sealed record AuthorityMoved
     {

@@ -25,6 +25,8 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
 
     public MembershipSnapshot Current => _current;
 
+    internal MemberVersions Versions { get; } = new(settings.Self);
+
     /// <summary>
     /// Raised after every change, on the actor's thread, so handlers must only post a message. Handlers stay registered when the actor is restarted.
     /// </summary>
@@ -57,6 +59,7 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
 
     internal void Publish(MembershipSnapshot snapshot)
     {
+        Versions.Load(snapshot.Records, snapshot.Plan);
         _current = snapshot;
         _ready.TrySetResult();
         _loaded = true;
@@ -87,6 +90,11 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
 
     /// <summary>Null until the peers have started.</summary>
     internal Func<DatabaseName, Task<bool>>? AskFar { get; set; }
+
+    internal void NoteRelease(NodeName peer, Version release)
+    {
+        if (Versions.Note(peer, release)) Actor?.Tell(MembershipProtocol.ReleaseAnnounced.Instance, Akka.Actor.ActorRefs.NoSender);
+    }
 
     internal void NoteIntroduction(NodeName peer) => _introduced = peer.Value;
 

@@ -80,6 +80,9 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
     /// <summary>Writes attributes of a record; its other attributes stay as they are.</summary>
     public Task<CommitResult> WriteAsync(NodeName name, ImmutableArray<NodeField> changes) => CommitAsync(Patch(name, changes));
 
+    /// <summary>Writes attributes of this node's record, unless it has been removed.</summary>
+    public Task<CommitResult> UpdateOwnAsync(ImmutableArray<NodeField> changes) => CommitAsync(Patch(self, changes) with { Mode = WriteMode.Update });
+
     /// <summary>Writes both records in one commit.</summary>
     public Task<CommitResult> WriteAsync(NodeName first, ImmutableArray<NodeField> changesOfFirst, NodeName second, ImmutableArray<NodeField> changesOfSecond) =>
         CommitAsync(Patch(first, changesOfFirst), Patch(second, changesOfSecond));

@@ -58,6 +58,9 @@ public sealed record PeerPlan(
     /// <summary>The peer is a member, but no neighbour: it has no links, and is heard and called through hubs (<see cref="Tree"/>).</summary>
     internal bool IsFar { get; init; }
 
+    internal bool ExchangesNodeRecords => Links.GetValueOrDefault(DatabaseName.System) is { } link
+        && link.Sends.Allows(SystemTables.Nodes) && link.Receives.Allows(SystemTables.Nodes);
+
     /// <summary>The tables that this node serves of a database. None when the database is not replicated or the direction is closed.</summary>
     public TableFilter SendsFor(DatabaseName database) => Links.TryGetValue(database, out var link) ? link.Sends : TableFilter.None;
 

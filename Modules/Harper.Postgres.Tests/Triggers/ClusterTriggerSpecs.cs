@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Schema;
 using Harper.Tests.Support;
 using Xunit;
@@ -215,7 +216,7 @@ public sealed class ClusterTriggerSpecs(Voters voters) : IClassFixture<Voters>
 
     private async Task<PgProbe> DeclaredAsync(string sql)
     {
-        await Wait.UntilAsync(() => voters.Nodes[0].Running.Data!.AllKnowExtendedSchemas, "all members have announced their capabilities");
+        await Wait.UntilAsync(() => voters.Nodes[0].Running.Data!.ClusterRuns(ClusterVersion.V040), "all members have announced their capabilities");
         var probe = await LogInAsync(voters.Nodes[0].Address);
         await RunAsync(probe, sql);
         await voters.UntilReplicatedAsync();

@@ -1,6 +1,7 @@
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Postgres;
 using Harper.Core.Sql.Postgres;
 
@@ -78,7 +79,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             MaxConnections = _parts.Limits.Connections,
             Languages = RoutineLanguages.Instance,
             FindZone = NamedZones.Find,
-            AllKnowExtendedSchemas = UpgradeCheckOf(_parts),
+            MayStoreExtendedValues = UpgradeCheckOf(_parts),
             UuidTime = UuidClock.Next,
             RandomBytes = System.Security.Cryptography.RandomNumberGenerator.GetBytes,
             MayBeReplica = caller.SuperUser,
@@ -102,5 +103,5 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         : throw PgError.Of("3D000", $"database \"{name}\" does not exist: name one, such as data");
 
     /// <summary>Cached statements keep their settings, which must not keep this connection alive.</summary>
-    private static Func<bool> UpgradeCheckOf(PgParts parts) => () => parts.Data.AllKnowExtendedSchemas;
+    private static Func<bool> UpgradeCheckOf(PgParts parts) => () => parts.Data.ClusterRuns(ClusterVersion.V040);
 }

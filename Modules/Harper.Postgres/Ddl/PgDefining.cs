@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Permissions;
 using Harper.Core.Postgres;
 using Harper.Core.Schema;
@@ -79,9 +80,9 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
             RenameInPlace(database, draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
             var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
-            if (rows.FeatureNeedingUpgrade is { } feature && !session.Parts.Data.AllKnowOnlineSchemas)
+            if (rows.FeatureNeedingUpgrade is { } feature && !session.Parts.Data.ClusterRuns(ClusterVersion.V040))
                 throw PgError.NotServed($"{feature} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
-            if (rows.FirstExtendedFeature is { } extended && !session.Parts.Data.AllKnowExtendedSchemas)
+            if (rows.FirstExtendedFeature is { } extended && !session.Parts.Data.ClusterRuns(ClusterVersion.V040))
                 throw PgError.NotServed($"{extended} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             var isPermanent = !rows.Names.All(draft.IsTemporary);
             if (isPermanent) _transaction.Pending.AdmitDefinition(database.Name);
@@ -223,7 +224,7 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
     }
 
     private bool AvoidsRewrite(IDatabaseHandle database, string table) =>
-        database.Engine.Counts.Rows.GetValueOrDefault(new TableName(table)) > MostRewrittenRows && session.Parts.Data.AllKnowOnlineSchemas;
+        database.Engine.Counts.Rows.GetValueOrDefault(new TableName(table)) > MostRewrittenRows && session.Parts.Data.ClusterRuns(ClusterVersion.V040);
 
     /// <summary>Writers go on while a constraint is validated that already holds for their writes.</summary>
     private LockMode ModeFor(RowConsequences rows) => _statement switch

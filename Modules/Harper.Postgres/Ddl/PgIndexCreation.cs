@@ -1,5 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
@@ -53,7 +54,7 @@ internal sealed class PgIndexCreation(PgSession session, PgDefining defining, ID
         Definitions.Apply(draft, statement);
         _table = before.Name;
         _index = draft.Table(_table).Indexes.ElementAtOrDefault(before.Indexes.Length);
-        if (_index is not { IsUnique: true } || !statement.IsConcurrent || !session.Parts.Data.AllKnowOnlineSchemas) return;
+        if (_index is not { IsUnique: true } || !statement.IsConcurrent || !session.Parts.Data.ClusterRuns(ClusterVersion.V040)) return;
         SetPhase(draft, IndexPhase.Backfill);
         _index = Find(draft.Schema);
     }

@@ -120,7 +120,7 @@ internal sealed record PgSettings(string User, string Database)
     public Func<long> UuidTime { get; init; } = () => throw PgError.NotServed("uuidv7 in this place");
 
     /// <summary>Whether every member of the cluster has announced that it runs 0.4.0 or later.</summary>
-    public Func<bool> AllKnowExtendedSchemas { get; init; } = () => true;
+    public Func<bool> MayStoreExtendedValues { get; init; } = () => true;
 
     /// <summary>Returns so many cryptographically strong random bytes.</summary>
     public Func<int, byte[]> RandomBytes { get; init; } = _ => throw PgError.NotServed("random bytes in this place");

@@ -60,6 +60,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         if (snapshot.Settings.Shard is { } shard) writer.WriteNumber("shard", shard);
         if (snapshot.Records.Find(snapshot.Settings.Self)?.Url is { } url) writer.WriteString("url", url);
         writer.WriteBoolean("is_enabled", snapshot.IsEnabled);
+        WriteVersion(writer, view.Versions.Cluster);
         writer.WritePropertyName("node_state");
         LifeOperations.WriteState(writer, Life);
         WriteStatus(writer);
@@ -88,6 +89,16 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         }
         reading.Add(MetricCatalogue.Differences, comparison.Figures.Differed);
         DatabaseMetrics.UnlessClosed(() => reading.Add(MetricCatalogue.Alarms, Alarms(snapshot).Count));
+    }
+
+    private static void WriteVersion(Utf8JsonWriter writer, ClusterVersion version)
+    {
+        writer.WriteString("cluster_version", version.Active?.ToString());
+        if (version.IsAtLeast(ClusterVersion.Own)) return;
+        writer.WriteStartObject("awaiting_upgrade");
+        foreach (var peer in version.Before(ClusterVersion.Own).Concat(version.Unknown))
+            writer.WriteString(peer.Value, version.Peers[peer]?.ToString());
+        writer.WriteEndObject();
     }
 
     /// <summary>This node has no connections with far members, and misses none.</summary>
@@ -129,7 +140,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         writer.WriteStartObject();
         if (peer.Record is { } record)
         {
-            record.WriteFields(writer, field => field is not ("ca" or "authorization" or "__updatedtime__" or "__createdtime__"));
+            record.WriteFields(writer, field => field is not ("ca" or "authorization" or "__updatedtime__" or "__createdtime__"
+                or VersionReport.Field or StoredVersions.FinalizedField));
         }
         else
         {

@@ -27,20 +27,18 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), MeetingPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<NodeName, long> _firstAsked = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _renaming = new(), _extended = new();
     private readonly ConcurrentDictionary<NodeName, bool> _evaluatesTyped = new();
     private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new(), _draining = new(), _writing = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new(), _older = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _intents = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _ignoringRoles = new(), _online = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _lacksReplicaRole = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new();
     private long _meetings;
 
     public NodeName Self => view.Settings.Self;
+
+    public ClusterVersion ClusterVersion => view.Versions.Cluster;
 
     /// <summary>Set by the actor below which the sockets to holders live.</summary>
     public Action<OwnedSocket> Opened { get; set; } = static _ => { };
@@ -59,18 +57,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _writing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Writes) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
         _ruling[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Rows) == true;
-        _older[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Schemas) == false;
-        _lacksReplicaRole[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.ReplicaRole) == false;
-        _online[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.OnlineSchemas) != false;
-        _extended[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.ExtendedSchemas) != false;
-        _intents[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.WriteIntents) != false;
-        _renaming[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.TableRenames) == true;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
-
-        // Releases before the one with schemas let no person in.
-        _ignoringRoles[peer] = name.Announcement?.Capabilities is { } announced
-            && announced.Contains(WireCapabilities.Schemas) && !announced.Contains(WireCapabilities.PersonRoles);
+        view.NoteRelease(peer, ClusterVersion.ReleaseOf(name.Announcement));
         Interlocked.Increment(ref _meetings);
     }
 
@@ -79,32 +68,23 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     /// <summary>The members that were met, and would serve all rows of a table whose schema has a rule.</summary>
     public List<NodeName> WithoutRules() => [.. _ruling.Where(peer => !peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
 
-    /// <summary>The members that were met, and would give every person the sign-up role.</summary>
-    public List<NodeName> WithoutPersonRoles() => [.. _ignoringRoles.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
+    /// <summary>The members that would give every person the sign-up role. Earlier releases let no person in.</summary>
+    public List<NodeName> WithoutPersonRoles() => [.. ClusterVersion.Running(ClusterVersion.V030)];
 
     /// <summary>The originals, and the peers of ours that know no former names.</summary>
-    internal List<NodeName> WithoutRenames() => [.. _original.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key), .. WithoutSchemas()];
+    internal List<NodeName> WithoutRenames() => [.. ClusterVersion.Running(ClusterVersion.NodeJs), .. WithoutSchemas()];
 
     /// <summary>The peers of ours that know no declarations by SQL.</summary>
-    internal List<NodeName> WithoutSchemas() => [.. _older.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
+    internal List<NodeName> WithoutSchemas() => [.. ClusterVersion.Before(ClusterVersion.V030)];
 
-    internal bool LacksReplicaRole(NodeName peer) => _lacksReplicaRole.GetValueOrDefault(peer);
-
-    /// <summary>A member that this node has not met since its start may run any release. Originals get no declarations, and do not count.</summary>
-    internal bool AllKnowOnlineSchemas() => view.Current.Plan.Peers.Keys.All(peer => _online.GetValueOrDefault(peer));
-
-    /// <inheritdoc cref="AllKnowOnlineSchemas"/>
-    internal bool AllKnowWriteIntents() => view.Current.Plan.Peers.Keys.All(peer => _intents.GetValueOrDefault(peer));
-
-    /// <inheritdoc cref="AllKnowOnlineSchemas"/>
-    internal bool AllKnowExtendedSchemas() => view.Current.Plan.Peers.Keys.All(peer => _extended.GetValueOrDefault(peer));
+    internal bool LacksReplicaRole(NodeName peer) => ClusterVersion.Before(ClusterVersion.V040).Contains(peer);
 
     /// <summary>Filters go by the names of tables, so only a rewrite gives a member with a filter the right rows under a new name.</summary>
     internal bool CanRenameInPlace(DatabaseName database)
     {
         var known = view.Current;
         var members = known.Records.All.Select(record => record.Name).Union(known.Plan.Peers.Keys).Where(node => node != known.Settings.Self);
-        return members.All(member => _renaming.GetValueOrDefault(member)
+        return members.All(member => ClusterVersion.Runs(member, ClusterVersion.V040)
             && known.Plan.Find(member)?.Links.GetValueOrDefault(database) is { Rows: null } link
             && link.Sends == TableFilter.All && link.Receives == TableFilter.All);
     }
@@ -199,7 +179,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <summary>The same as a peer is told. The line of a declared table follows, so that no row is handed to another cluster's table of its name.</summary>
     public string MembersFor(NodeName peer, SpreadTable table) =>
-        LineOf(table) is { } line && !_older.GetValueOrDefault(peer) ? $"{MembersOf(table)}/{line}" : MembersOf(table);
+        LineOf(table) is { } line && !WithoutSchemas().Contains(peer) ? $"{MembersOf(table)}/{line}" : MembersOf(table);
 
     public async Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
     {

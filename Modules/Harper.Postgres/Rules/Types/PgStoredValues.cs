@@ -35,10 +35,10 @@ internal sealed class PgStoredValues(ColumnType column, PgType type)
     /// <summary>The same for a session. Release 0.3.0 would compute wrong unique keys for nested lists, and read a negative zero of a real as 0.</summary>
     public object? Write(object value, PgContext context)
     {
-        if (value is PgMatrix && !context.Settings.AllKnowExtendedSchemas())
+        if (value is PgMatrix && !context.Settings.MayStoreExtendedValues())
             throw PgError.NotServed("storing a multidimensional array while a member may run a release before 0.4.0", "upgrade and connect all nodes");
         var stored = Write(value);
-        var dropsSign = column.Family == TypeFamily.Real && (stored is 0d or object?[]) && !context.Settings.AllKnowExtendedSchemas();
+        var dropsSign = column.Family == TypeFamily.Real && (stored is 0d or object?[]) && !context.Settings.MayStoreExtendedValues();
         return dropsSign ? WithoutNegativeZero(stored) : stored;
     }
 

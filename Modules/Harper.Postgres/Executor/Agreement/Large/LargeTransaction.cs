@@ -6,6 +6,7 @@ using Harper.Core.Agreement;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
@@ -190,7 +191,8 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
         if (IntentPolicy.FindObstacle(caller.Rules, database.Engine.Catalog) is { } policy) return policy;
         if (transaction.Pending.Intents is not null) return null;
         if (!transaction.Pending.LoadedTables.IsEmpty) return "this transaction has rewritten a table for a bulk load";
-        if (!parts.Data.AllKnowWriteIntents) return "a member runs an earlier release, or has not connected since this node started";
+        if (!parts.Data.ClusterRuns(ClusterVersion.V040))
+            return "a member may run a release before 0.4.0 (see cluster_version in cluster_status)";
         var agreed = parts.Data.Writes.Agreed!;
         if (!agreed.ExchangesAllTables(database)) return "this node replicates only a part of the database";
 
