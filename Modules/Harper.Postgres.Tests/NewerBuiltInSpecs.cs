@@ -26,6 +26,12 @@ public sealed class NewerBuiltInSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("j @? '$.\"a?\"[*]'", false)]
     [InlineData("scale > 0 AND s <> 'it''s a scale (1)::citext' AND concat(s, 1, 2) LIKE $$@@$$", false)]
     [InlineData("current_timestamp::time without time zone IS NULL", false)]
+    [InlineData("s <> N'a'", true)]
+    [InlineData("s <> 'a'\n'b'", true)]
+    [InlineData("s <> 'a''\n''b' AND s <> bpchar 'n'", false)]
+    [InlineData("make_interval(days := scale) IS NULL", true)]
+    [InlineData("s SIMILAR TO 'a' ESCAPE '#'", true)]
+    [InlineData("timestamp(0) without time zone '2020-01-01' IS NULL", true)]
     public async Task Only_what_an_earlier_release_cannot_compute_should_need_an_upgraded_cluster(string condition, bool isNewer)
     {
         Assert.Equal(isNewer, await NeedsUpgradeAsync($"ALTER TABLE t ADD CHECK ({condition})"));
@@ -40,6 +46,11 @@ public sealed class NewerBuiltInSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("ALTER TABLE t ADD g text GENERATED ALWAYS AS (md5(b)) STORED", true)]
     [InlineData("CREATE INDEX ON t (md5(b)); ALTER TABLE t RENAME b TO c", true)]
     [InlineData("CREATE INDEX ON t (md5(s)); ALTER TABLE t ALTER s TYPE bytea USING b", true)]
+    [InlineData("CREATE VIEW v AS SELECT x.s FROM t JOIN t u USING (s) AS x", true)]
+    [InlineData("CREATE VIEW v AS SELECT u.* FROM t JOIN t AS u USING (s)", false)]
+    [InlineData("CREATE VIEW v AS SELECT (t).* FROM t", true)]
+    [InlineData("CREATE VIEW v AS SELECT s FROM t WHERE EXISTS (SELECT WHERE scale > 0)", true)]
+    [InlineData("CREATE VIEW v AS SELECT upper(s COLLATE \"C\") FROM t", true)]
     public async Task The_need_for_an_upgraded_cluster_should_follow_the_expression(string statements, bool isNewer) =>
         Assert.Equal(isNewer, await NeedsUpgradeAsync(statements));
 

@@ -44,6 +44,7 @@ internal sealed class BoundConstants(PgContext context)
     public string WrittenInto(string expression, int offset = 0)
     {
         var text = new StoredText(expression);
+        AddFeature(BaselineSyntax.FeatureOf(expression, text.Tokens));
         var strings = text.Tokens.Where(token => token.Kind == TokenKind.Text).ToList();
 
         var routines =

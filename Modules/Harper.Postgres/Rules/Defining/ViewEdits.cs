@@ -54,6 +54,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
         if (uses.Exists(use => use.Database != draft.Database)) throw SchemaDraft.TwoDatabases();
         if (uses.Find(use => MaterializedViews.OwnerOf(use.Name) is not null) is { } hidden) throw SchemaDraft.Missing(hidden.Written.Path);
         var constants = ConstantsOf(written.QueryText);
+        constants.AddFeature(BaselineSyntax.CollationIn(new StoredText(written.QueryText).Tokens));
         return new ViewDeclaration(name, Pinned(constants.WrittenInto(written.QueryText)))
         {
             Needs = constants.Needs,
