@@ -49,6 +49,9 @@ public sealed class DataAccess(
 
     internal SpreadTables Spread => spread ?? throw OperationError.Bad("This node is part of no cluster, so records cannot lie on other nodes");
 
+    /// <summary>Null: this node is part of no cluster.</summary>
+    internal Agreement.ReplicationFilters? Filters => _writes?.Agreed?.Filters;
+
     internal List<NodeName> PeersWithoutRenames => spread?.Peers.WithoutRenames() ?? [];
 
     /// <summary>Whether the cluster version allows the features of a release (ADR 61).</summary>

@@ -56,6 +56,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var schemas = new ComponentSchemas(new GraphQlSchemaReader(), databases, loggers.CreateLogger<ComponentSchemas>())
         {
             WithoutRenames = () => data.PeersWithoutRenames,
+            FiltersIn = database => data.Filters!.StoredIn(database),
         };
         node.Cluster.AddAlarms(schemas.Alarms);
         var leases = data.Writes.Agreed!.LeaseOptIn;

@@ -103,6 +103,7 @@ internal sealed class OperationsComposition
             new SqlOperation(data, Sql),
             new BlobOperations(data),
             new ReadLeaseOperations(data),
+            new FilterOperations(data),
             new RegistrationOperations(Version.Text),
             new ManualOperation(() => Dispatcher.Catalog),
             new FormerOperations(databases),

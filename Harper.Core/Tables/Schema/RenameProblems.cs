@@ -9,9 +9,11 @@ internal static class RenameProblems
     public static string Beside(NodeName peer) =>
         $"Nothing was renamed, because {peer} is an original or runs an earlier version, and would keep two attributes";
 
-    /// <summary>Whether a schema file renames an attribute that its table has not renamed yet.</summary>
-    public static bool HasNews(TableSpec file, TableDefinition? table) =>
-        FormerNames.In(file.NestedTypes).Keys.Except(FormerNames.In(table?.NestedTypes).Keys).Any();
+    public static bool HasNews(TableSpec file, TableDefinition? table) => NewlyRenamed(file, table) is not [];
+
+    /// <summary>The attributes that a schema file renames, and its table has not renamed yet.</summary>
+    public static List<string> NewlyRenamed(TableSpec file, TableDefinition? table) =>
+        [.. FormerNames.In(file.NestedTypes).Keys.Except(FormerNames.In(table?.NestedTypes).Keys)];
 
     /// <param name="unaware">The peers that know no former names.</param>
     public static IEnumerable<string> Alarms(DatabaseCatalog catalog, IEnumerable<RowFilter> filters, List<NodeName> unaware) => (

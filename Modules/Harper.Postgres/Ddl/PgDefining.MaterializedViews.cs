@@ -18,6 +18,7 @@ internal sealed partial class PgDefining
             await ChangeAsync(database, draft =>
             {
                 name = new MaterializedViewEdits(draft).Apply(statement);
+                if (statement is MaterializedViewDefinition.Refresh) RefusePartialRefresh(database, draft, name!);
                 creator = name is null ? null : OtherCreatorOf(draft.Table(name));
             }, _cancellation).ConfigureAwait(false);
             if (statement is not MaterializedViewDefinition.Refresh { IsConcurrent: true } || name == locked) break;

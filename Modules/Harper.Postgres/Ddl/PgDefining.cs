@@ -77,9 +77,11 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
             TemporaryDefinitions.Check(draft, _statement);
             ExportConflicts.Warn(draft);
             WarnOfWiderGrants(database, draft);
-            RenameInPlace(database, draft);
+            var filters = await CheckFiltersAsync(database, draft, cancellation).ConfigureAwait(false);
+            if (!filters.Exists(filter => draft.OldNames.ContainsKey(filter.Table))) RenameInPlace(database, draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
-            var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
+            var rows = new RowConsequences(draft, _transaction.Pending, table =>
+                AvoidsRewrite(database, table) && !FilterDependencies.LacksColumn(filters, draft.Before.Table(table)));
             if (rows.FeatureNeedingUpgrade is { } feature && !session.Parts.Data.ClusterRuns(ClusterVersion.V040))
                 throw PgError.NotServed($"{feature} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             if (rows.FirstExtendedFeature is { } extended && !session.Parts.Data.ClusterRuns(ClusterVersion.V040))

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
@@ -20,6 +21,8 @@ public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatab
 
     /// <summary>The peers that know no former names of attributes.</summary>
     internal Func<List<NodeName>> WithoutRenames { get; init; } = () => [];
+
+    internal Func<DatabaseName, List<NamedFilter>> FiltersIn { get; init; } = _ => [];
 
     /// <summary>What a schema has done on this node that its operator must look into.</summary>
     internal IEnumerable<string> Alarms() =>
@@ -66,8 +69,13 @@ public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatab
         {
             DatabaseLookup.RefuseOwnSchema(table.Database);
             var (database, _) = await databases.CreateAsync(table.Database).ConfigureAwait(false);
-            if (RenameProblems.HasNews(table.Spec, database.Engine.Catalog.Find(table.Spec.Name)) && WithoutRenames() is [var peer, ..])
-                return RenameProblems.Beside(peer);
+            var renamed = RenameProblems.NewlyRenamed(table.Spec, database.Engine.Catalog.Find(table.Spec.Name));
+            if (renamed is not [])
+            {
+                if (WithoutRenames() is [var peer, ..]) return RenameProblems.Beside(peer);
+                if (NamedFilter.RefuseChange(FiltersIn(table.Database), table.Spec.Name.Value, renamed) is { } refusal) return refusal;
+            }
+
             var builds = new IndexBuildWait(database, [table.Spec.Name]);
             await DeclareAsync(database, table.Spec).ConfigureAwait(false);
             using var timeout = new CancellationTokenSource(IndexWait);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
@@ -200,6 +201,12 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             throw OperationError.Bad($"cannot rename internal timestamp attribute: {of.Attribute}");
         if (AttributeNames.Problem(to) is { } problem) throw OperationError.Bad(problem);
         if (Data?.PeersWithoutRenames is [var peer, ..]) throw OperationError.Bad(RenameProblems.Beside(peer));
+        if (Data?.Filters is { } cluster)
+        {
+            var (filters, _) = await cluster.CollectAsync(of.Database, CancellationToken.None).ConfigureAwait(false);
+            if (NamedFilter.RefuseChange(filters, of.Table.Value, [of.Attribute, to]) is { } refusal) throw OperationError.Bad(refusal);
+        }
+
         await EditAsync(database, new SchemaEdit.RenameAttribute(of.Table, of.Attribute, to)).ConfigureAwait(false);
         return OperationAnswer.Message($"attribute '{of.Database}.{of.Table}.{of.Attribute}' successfully renamed to '{to}'.");
     }

@@ -42,6 +42,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     public ReadLeaseOptIn LeaseOptIn => field ??= new(this);
 
+    public ReplicationFilters Filters => field ??= new(view, others);
+
     /// <inheritdoc cref="TablesMachine.LockWaiters"/>
     public int LockWaiters => actors.Machine?.LockWaiters ?? 0;
 
@@ -180,6 +182,9 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     {
         var proposal = Proposal.Of(catalog, split.ByCluster);
         proposal.RefuseBeside(OlderMembers);
+
+        // A voter that has just become an edge still reaches the leader without a hub.
+        if (proposal.ChangesSchema && Filters.OwnIn(database.Name) is { } own) ReplicationFilters.RefuseFromEdge(proposal, own, catalog);
         proposal.RefuseReadLeases(Parts);
         if (proposal.ChangesSchema) proposal = proposal with { Request = proposal.Request with { After = database.Engine.Readable.Head } };
         RefuseUnshared(catalog, proposal);

@@ -32,8 +32,7 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         if (proposal.IsDrop && !proposal.Ending(database?.Engine.Catalog).All(table => link.Receives.Allows(table.Name)))
             throw OperationError.Bad($"Nothing was dropped, because {asker} may not write all records that would end: send the drop to a voter");
 
-        if (proposal.ChangesSchema && link.Rows is not null)
-            throw OperationError.Bad($"Nothing was changed, because {asker} has only some rows of '{proposal.Database}': change the schema on a hub");
+        if (link.Rows is { } rows) ReplicationFilters.RefuseFromEdge(proposal, rows.Filter, database?.Engine.Catalog);
         proposal.RefuseBeside(tables.OlderMembers);
         proposal.RefuseReadLeases(tables.Parts);
         if (proposal.ChangesSchema) database ??= (await databases.CreateAsync(proposal.Database).ConfigureAwait(false)).Database;

@@ -271,6 +271,7 @@ internal static class ClusterPages
         offer_accounts: Gives a peer the changes of users and roles.
         agreed_versions: Tells a peer which decided changes this node has.
         confirm_read_leases: Confirms to a peer that this node knows which tables have read leases.
+        replication_filters: Tells a peer which tables and columns the replication filters name.
         request_outcome: Tells a peer whether this node has run a repeated write, or lets it run a first attempt.
         session_marks: Tells a peer which changes of each database this node has, for a session whose token is full.
         device_round: Tells a peer which writes of a device this node has taken, or lets it take them.

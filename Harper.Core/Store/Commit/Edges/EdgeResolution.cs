@@ -72,6 +72,11 @@ internal static class EdgeResolution
     {
         var (isEdge, via, transaction) = (filter.Edge == group.State.Self, request.Via, request.Transaction);
 
+        // Rows are checked against their table, which the same transaction may create or replace (rule 54).
+        var declares = isEdge && transaction.Changes is [var first, ..] && first.Table == HiddenTables.Schema;
+        if (declares && transaction.Changes.Any(change => filter.Limits(change.Table, toEdge: true)))
+            SchemaFollowing.Precede(group, transaction.Changes, transaction.Stamp);
+
         // The row may have become another's since the hub took the change.
         var isKnown = !isEdge && transaction.Stamp.Version <= group.Positions.Through.GetValueOrDefault(via);
         var taken = transaction.Changes.RemoveAll(change =>

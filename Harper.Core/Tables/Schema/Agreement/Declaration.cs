@@ -118,6 +118,9 @@ internal sealed record EnumDeclaration(string Name, ImmutableArray<string> Label
 /// <param name="Query">In PostgreSQL's dialect.</param>
 internal sealed record ViewDeclaration(string Name, string Query) : Declaration(Name)
 {
+    /// <summary>Follows the name of a materialized view in the name of the hidden view that holds its query.</summary>
+    internal const string QuerySuffix = "/query";
+
     public ImmutableArray<ColumnDeclaration> Columns { get; init; } = [];
 
     /// <summary>The tables and views of its database that it reads.</summary>

@@ -9,7 +9,7 @@ namespace Harper.Core.Sql.Postgres;
 internal static class MaterializedViews
 {
     /// <summary>No name that a user gives has a slash.</summary>
-    private const string QuerySuffix = "/query";
+    private const string QuerySuffix = ViewDeclaration.QuerySuffix;
 
     public static CatalogTable Overview => new(
         "pg_matviews", "*schemaname:name *matviewname:name *matviewowner:name tablespace:name *hasindexes:bool *ispopulated:bool *definition:text", all =>
