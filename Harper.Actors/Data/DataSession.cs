@@ -64,6 +64,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>An unpopulated materialized view reads as empty, so that it can be described and indexed.</summary>
     internal bool OpensUnpopulatedViews { get; set; }
 
+    /// <summary>The session reads for a running subscription, which a copy must not end, and which is reset after it. Set before the first read.</summary>
+    internal bool FollowsChanges { get; set; }
+
     /// <summary>The newest search of the session; null: none was made.</summary>
     public RecordStream? LastSearch { get; private set; }
 
@@ -75,7 +78,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         if (!Caller.SuperUser && _roles.Check(Caller, AccessDemand.Of(database, table, needed, attributes)) is { } refused) throw refused;
         CurrentReads.RefuseStale(Caller, database, table);
         var handle = _databases.Require(database, 404);
-        var definition = CatalogOf(handle).Find(table) ?? throw DatabaseLookup.NoTable(database, table, 404);
+        var definition = CatalogOf(handle).Find(table) ?? throw handle.NoTable(table, 404);
         if (definition.Declaration is { IsPopulated: false } && needed.HasFlag(Grants.Read) && !OpensUnpopulatedViews)
             throw OperationError.Bad($"Materialized view '{database}.{table}' has not been populated: use REFRESH MATERIALIZED VIEW");
         return new TableAccess(handle, definition, Caller);
@@ -488,7 +491,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (ViewOwner is not null) return ViewOwner.ViewOf(database);
         if (_views.TryGetValue(database.Name, out var view)) return view;
-        view = Snapshot?.ViewOf(database) ?? database.OpenView();
+        view = Snapshot?.ViewOf(database) ?? (FollowsChanges ? database.OpenView() : database.OpenClientView());
         if (Snapshot is not null && ChangesOf(database) is { } changes && changes.Staged.Any())
             view = new StagedView(view, _intentSource = database.OpenView(), changes);
         if (ChangesOf(database)?.Intents is { Live.IsEmpty: false } own)

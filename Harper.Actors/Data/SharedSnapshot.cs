@@ -30,7 +30,7 @@ internal sealed class SharedSnapshot : IDisposable
         return this;
     }
 
-    public IReadView ViewOf(IDatabaseHandle database) => _views.GetValueOrDefault(database.Name) ?? (_views[database.Name] = database.OpenView());
+    public IReadView ViewOf(IDatabaseHandle database) => _views.GetValueOrDefault(database.Name) ?? (_views[database.Name] = database.OpenClientView());
 
     public void Dispose()
     {

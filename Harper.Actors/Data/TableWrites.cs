@@ -10,6 +10,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
@@ -123,7 +124,10 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         var first = writes.Count;
         encoder.Read(items, arguments.Mode, arguments.ExpiresAt, keys, writes);
         if (arguments.Mode == WriteMode.Insert || !(writes.HasOddKeys || (arguments.Mode == WriteMode.Upsert && encoder.HasRequired))) return;
-        using var view = database.OpenView();
+
+        // On an incomplete replica only the writer learns which records are new.
+        if (!writes.HasOddKeys && !database.Replica().Allows(ReplicaUse.TrustAbsence)) return;
+        using var view = database.OpenClientView();
         encoder.CheckNewRecords(writes, first, view);
     }
 
@@ -137,12 +141,13 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         var first = writes.Count;
         encoder.Read(record, key, mode, writes.Keys ?? _keys.For(table.Database, table.Definition), writes, condition, isText, cleared);
         var putsAdditions = writes[first].HasAdds && (mode == WriteMode.Put || cleared is not null);
-        if (!writes[first].IsPartial && !putsAdditions) return writes[first].Key;
+        var checksNew = writes[first].IsPartial && table.Database.Replica().Allows(ReplicaUse.TrustAbsence, table.Definition);
+        if (!checksNew && !putsAdditions) return writes[first].Key;
         try
         {
-            using var view = table.Database.OpenView();
+            using var view = table.Database.OpenClientView();
             if (putsAdditions) PutAdditions.BeginCounters(writes, table.Definition, view, table.MayRead, stored => table.Shows(stored, view));
-            if (writes[first].IsPartial) encoder.CheckNewRecords(writes, first, view);
+            if (checksNew) encoder.CheckNewRecords(writes, first, view);
         }
         catch (OperationError)
         {

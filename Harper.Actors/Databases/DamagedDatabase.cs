@@ -16,8 +16,9 @@ internal static class DamagedDatabase
         $"{damage} This node knows no other that could give back what is lost. Put a backup in place, or run 'harper repair {name}' to see what can be saved: it gives up nothing unless you add --accept-loss.";
 
     /// <summary>Puts mended files in the place of the damaged ones, which are kept beside them.</summary>
+    /// <returns>Whether rows must be copied from a peer.</returns>
     /// <exception cref="StoreException">No other node could give back what is lost.</exception>
-    public static void Mend(DatabaseName name, string folder, StoreException damage, NodeServices services, ILoggingAdapter log)
+    public static bool Mend(DatabaseName name, string folder, StoreException damage, NodeServices services, ILoggingAdapter log)
     {
         log.Error("Database [{0}]: {1} What is left is taken over, peers are asked for the rest", name, damage.Message);
         var hasPeers = !name.IsSystem;
@@ -34,5 +35,6 @@ internal static class DamagedDatabase
         mending.Accept(aside);
         foreach (var line in mending.Report.Lines()) log.Error("{0}", line);
         log.Warning("Database [{0}]: its damaged files are in {1}; nothing removes them but you", name, aside);
+        return mending.Report.NeedsRows;
     }
 }

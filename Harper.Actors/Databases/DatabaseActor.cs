@@ -133,7 +133,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
     private void Open()
     {
         _folder = _services.Folders.FolderOf(_name);
-        if (_damage is { } damage) DamagedDatabase.Mend(_name, _folder, damage, _services, _log);
+        var needsRows = _damage is { } damage && DamagedDatabase.Mend(_name, _folder, damage, _services, _log);
         var store = _services.Stores.Open(_folder);
         IDatabaseEngine engine;
         try
@@ -153,6 +153,8 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
             _log.Warning("Database [{0}] was put back from a backup; peers that hold it are asked for what came since", _name);
         }
 
+        // The damage may have erased the positions by which the repair knows that there are peers.
+        if (needsRows) engine.Commit([new CommitRequest.Positions([new PositionUpdate.RowsLost()])], _services.Clock.NowMs);
         if (_left is { } left) TakeOver(left, engine);
         if (_name.IsSystem) MakeSystemTables(engine);
         (_engine, _dropped) = (new EngineGuard(engine), new DroppedRows(engine, store));
@@ -164,9 +166,11 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
             new WriteRefusal(_name.IsSystem ? null : _services.Databases.RoomOf(_services.Stores, _folder)), _services.Databases.RaiseWritesAgain, _folder)
         {
             DeletedData = _deleted,
+            Grace = _services.Databases.Grace,
             Meter = new Metrics.DatabaseMeter(_name, _services, _queue),
             Snapshots = SnapshotsOf(engine, store),
         };
+        _handle.NoteCompleteness();
         var parent = Context.Parent;
         store.Damaged += damage => parent.Tell(new DatabaseProtocol.Damaged(_name, damage));
         if (engine.Positions.Head > 0) _gate?.Hold(_services.Clock.NowMs, "peers are asked whether they have own writes that are lost here");

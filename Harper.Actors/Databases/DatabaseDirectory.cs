@@ -23,6 +23,8 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
 
     internal Commit.WriteFence Fence { get; } = new();
 
+    internal ReplicaGrace Grace { get; } = new();
+
     public IReadOnlyCollection<IDatabaseHandle> All
     {
         get

@@ -14,6 +14,8 @@ namespace Harper.Actors.Databases;
 /// <summary>The handle by which all others use an open database. DatabaseActor makes it. Once the database is closed the handle only refuses.</summary>
 internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogTail tail, LogHolds holds, IClock clock, LocalWriteGate? gate, WriteRefusal refusal, Action writesAgain, string folder) : IDatabaseHandle
 {
+    private bool _wasIncomplete;
+
     public event Action<IDatabaseHandle>? SchemaChanged;
 
     public DatabaseName Name => engine.Name;
@@ -21,6 +23,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
     public IDatabaseEngine Engine => engine;
 
     public DeletedData? DeletedData { get; init; }
+
+    public ReplicaGrace? Grace { get; init; }
 
     public LocalWriteGate? LocalWrites => gate;
 
@@ -91,6 +95,14 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
     }
 
     public IDisposable HoldLog(double after) => holds.Add(after);
+
+    /// <summary>Called when the database opens, and by the writer after each commit.</summary>
+    public void NoteCompleteness()
+    {
+        var isIncomplete = engine.Positions.Missing is not null;
+        if (isIncomplete && !_wasIncomplete) Grace?.Begin(this);
+        _wasIncomplete = isIncomplete;
+    }
 
     public void RaiseWritesAgain() => writesAgain();
 

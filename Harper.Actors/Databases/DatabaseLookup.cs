@@ -2,6 +2,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.SignIn;
 
@@ -17,6 +18,11 @@ internal static class DatabaseLookup
 
     public static TableDefinition Require(this IDatabaseHandle database, TableName table, int status) =>
         database.Engine.Catalog.Find(table) ?? throw NoTable(database.Name, table, status);
+
+    /// <summary>An incomplete replica may not have received the table yet.</summary>
+    public static OperationError NoTable(this IDatabaseHandle database, TableName table, int status) => database.Replica().Allows(ReplicaUse.Copy)
+        ? NoTable(database.Name, table, status)
+        : ReplicaErrors.Unavailable(database.Name, database.Engine.Positions);
 
     public static OperationError NoTable(DatabaseName database, TableName table, int status) => new(status, $"Table '{database}.{table}' does not exist");
 

@@ -234,7 +234,7 @@ public sealed class ClusterFeature
             Life =
             [
                 new LifeOperations(Life), new NodeSuccession(Life.Parts, removal, introduction, JoinTokens), new WriteHandIn(Life, _calls),
-                new WriteIntake(View, databases, Spread), new ReceivedFloors(View, databases, Board),
+                new WriteIntake(View, databases, Spread), new ReceivedFloors(View, databases, Board), new ReplicaOperations(View, databases),
             ],
         };
     }
@@ -320,6 +320,7 @@ public sealed class ClusterFeature
             WriteMark = word => word is null ? status.ClearAsync(mark, null) : status.SetAsync(mark, word, null),
         });
         AddAlarms(Life.Alarms);
+        AddAlarms(() => databases.All.SelectMany(database => Core.Positions.ReplicaErrors.Alarms(database.Name, database.Engine.Positions)));
         return Life;
     }
 

@@ -5,6 +5,7 @@ using Harper.Actors.Operations.Schema;
 using Harper.Actors.Platforms;
 using Harper.Core.Components;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Host.Components.Packages;
 using Harper.Host.Components.Parts;
@@ -246,7 +247,7 @@ internal sealed class Deployments(
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
-            if (failure is OperationError { LacksAgreement: true }) _undecided[name] = true;
+            if (failure is OperationError { LacksAgreement: true } || ReplicaErrors.IsIn(failure.Message)) _undecided[name] = true;
             log.LogWarning(failure is OperationError or IOException or UnauthorizedAccessException ? null : failure, "Component {Component}: {Problem}", name, failure.Message);
             return failure.Message;
         }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Harper.Actors.Callers;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Resources;
 using Harper.Core.Operations;
 using Harper.Host.Components;
@@ -43,6 +44,7 @@ internal sealed class GraphQlEndpoint(RequestFront front, RunningComponents comp
             session.Seen = seen?.Reads;
             session.ReadsOnlyHere = context.Request.Headers["X-Replicate-From"] == "none";
             var hasRun = await _runs.Value.RunAsync(request, requestOf(session), json, context.RequestAborted).ConfigureAwait(false);
+            if (!hasRun) data.Databases.RequireAllTables();
             // The code of an application may write while it answers a search.
             if (session.HasWrites) await session.CommitAsync(default, context.RequestAborted).ConfigureAwait(false);
             response.StatusCode = hasRun || type == Plain ? 200 : 400;

@@ -97,8 +97,14 @@ internal sealed partial class OperationsEndpoint(
         }
     }
 
-    private Task ReadyAsync(HttpContext context, long started) => Life.Probe(context.Connection.RemoteIpAddress ?? IPAddress.None) is { } why
-        ? TextAsync(context, 503, $"HarperDB is running, and {why}.", started) : HealthAsync(context, started);
+    private Task ReadyAsync(HttpContext context, long started)
+    {
+        var why = Life.Probe(context.Connection.RemoteIpAddress ?? IPAddress.None);
+
+        // Earlier releases ignore the parameter, so a load balancer can use it throughout a rolling upgrade.
+        if (context.Request.Query.ContainsKey("strict")) why ??= Readiness.FaultOf(Life.Parts);
+        return why is null ? HealthAsync(context, started) : TextAsync(context, 503, $"HarperDB is running, and {why}.", started);
+    }
 
     /// <summary>Anybody may ask, so the reasons, which name tables and peers, are left to the operation.</summary>
     private async Task OkToStopAsync(HttpContext context, long started)

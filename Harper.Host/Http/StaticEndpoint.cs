@@ -41,7 +41,7 @@ internal sealed class StaticEndpoint(
         foreach (var site in sites)
         {
             if (site.NotFound is var (page, status) && path.StartsWith(site.Prefix, StringComparison.Ordinal) && path != Rest.OpenApi.Path && resources.Find(path) is null or { Path: "" }
-                && !IsOfModule(path))
+                && !IsOfModule(path) && !resources.LacksPaths)
                 return AnswerAsync(context, sites, page, status);
         }
         return next(context);

@@ -82,7 +82,7 @@ public sealed partial class RuledRoadShapeSpecs
         where WayAround().IsMatch(File.ReadAllText(path))
         select name);
 
-    [GeneratedRegex(@"\b(OpenView|ReadLog|ReadLogBackwards|ReadEvents|ReadQuarantine|TryReadLatest|(View|Search)WithHiddenRows|WithAllRows"
+    [GeneratedRegex(@"\b(Open(Client)?View|ReadLog|ReadLogBackwards|ReadEvents|ReadQuarantine|TryReadLatest|(View|Search)WithHiddenRows|WithAllRows"
         + @"|CommitRequest\.Local)\(|SuperUser: true\)|Pipeline\.Commit|[wW]rites\.(Commit|Write)Async\(")]
     private static partial Regex WayAround();
 }

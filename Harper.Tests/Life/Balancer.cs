@@ -29,7 +29,7 @@ internal sealed class Balancer : IDisposable
               timeout server 5m
             listen operations
               bind {address}:9925
-              option httpchk GET /ready
+              option httpchk GET /ready?strict
             {Servers(node => $"{node}:9925 check inter 1s")}
             listen rest
               bind {address}:9926

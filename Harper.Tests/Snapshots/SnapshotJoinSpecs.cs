@@ -47,7 +47,7 @@ public sealed partial class SnapshotJoinSpecs
         await UntilAcceptedAsync(a, Upsert("seat", 3));
         using var subscriber = new HttpClient { DefaultRequestHeaders = { Authorization = TestNode.Basic("admin", "Abc1234!") } };
         subscriber.DefaultRequestHeaders.Accept.ParseAdd("text/event-stream");
-        using var events = new StreamReader(await subscriber.GetStreamAsync($"http://{joiner.Address}:9926/dog/{Rows - 1}", Cancellation));
+        var subscribing = subscriber.GetStreamAsync($"http://{joiner.Address}:9926/dog/{Rows - 1}", Cancellation);
         await joiner.CallAsync(new { operation = "set_link", hostname = source.Address, rate_limit = 0 });
         await Wait.UntilAsync(async () =>
         {
@@ -65,6 +65,7 @@ public sealed partial class SnapshotJoinSpecs
         Assert.Empty(Starts(other));
         Assert.DoesNotContain("row by row", a.Output + b.Output + joiner.Output, StringComparison.Ordinal);
         await Wait.UntilAsync(() => !HasSnapshots(source) && !HasSnapshots(joiner), "both nodes delete the snapshot");
+        using var events = new StreamReader(await subscribing);
         while (await events.ReadLineAsync(Cancellation).AsTask().WaitAsync(Wait.Deadline, Cancellation) is var line
             && line?.Contains($"\"age\":{Rows - 1}", StringComparison.Ordinal) != true)
         {

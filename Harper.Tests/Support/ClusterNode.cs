@@ -282,6 +282,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Running = await RunningNode.StartAsync(_system, services, children, default);
         var settings = new OperationSettings();
         var writes = new TableWrites(Databases, services.Self, settings, _cluster.Confirmations) { Spread = _cluster.Spread };
+        writes.Pipeline.Add(new Harper.Actors.Writing.KeyLookupPolicy(_cluster.Others));
         Data = new DataAccess(Databases, settings, writes, _options.Computed, _cluster.Spread);
         var catalog = new OperationCatalog(
         [
@@ -290,7 +291,11 @@ public sealed class ClusterNode : IAsyncDisposable
             _cluster.CreateVerification(Databases), new QuarantineOperations(Databases), .. _options.Families,
             .. Certificates is { } certificates ? [certificates.CreateOperations()] : (IOperationFamily[])[],
         ]);
-        _dispatcher = new OperationDispatcher(catalog, new RolePermissions(Databases, users: null), _cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>());
+        _dispatcher = new OperationDispatcher(catalog, new RolePermissions(Databases, users: null), _cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
+        {
+            Reads = Data.CurrentReads,
+            Tables = new NamedTables(Databases, settings.Memory),
+        };
         _cluster.Attach(_dispatcher);
         if (view.Settings.IsLeaf) return;
         if (_options.Network is { } network)

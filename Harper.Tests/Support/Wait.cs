@@ -42,7 +42,7 @@ public static class Wait
         while (true)
         {
             var before = watch.Elapsed;
-            if (await condition()) return true;
+            if (await HoldsAsync(condition)) return true;
             if (before.TotalSeconds > seconds) return false;
             // Each look takes processor time from the nodes that it waits for, so costly looks and long waits pause longer.
             var pause = (2 * (watch.Elapsed - before)) + (before / 20);
@@ -82,6 +82,19 @@ public static class Wait
     public static void Witness(object who, Func<Task<string>> say) => Witnesses[who] = (Class, say);
 
     public static void Forget(object who) => Witnesses.TryRemove(who, out _);
+
+    /// <summary>A node that is still copying refuses the read with which a spec waits for its rows.</summary>
+    private static async Task<bool> HoldsAsync(Func<Task<bool>> condition)
+    {
+        try
+        {
+            return await condition();
+        }
+        catch (Exception refusal) when (refusal is not MissedDeadlineException && Harper.Core.Positions.ReplicaErrors.IsIn(refusal.Message))
+        {
+            return false;
+        }
+    }
 
     private static string Class => TestContext.Current.TestClass?.UniqueID ?? "";
 

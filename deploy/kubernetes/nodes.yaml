@@ -74,7 +74,7 @@ spec:
             failureThreshold: 6
             terminationGracePeriodSeconds: 60
           readinessProbe:
-            exec: {command: [sh, /etc/harper/probe.sh, /ready]}
+            exec: {command: [sh, /etc/harper/probe.sh, "/ready?strict"]}
             periodSeconds: 3
             timeoutSeconds: 3
           lifecycle:

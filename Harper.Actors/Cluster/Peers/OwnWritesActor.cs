@@ -15,7 +15,7 @@ namespace Harper.Actors.Peers;
 /// <summary>
 /// Ends the wait of local writes (rule 16). They wait until the peers were asked for writes that this node has lost, and have given them back, or until the
 /// time limit, which raises an alarm. Parent: PeersActor. This actor only looks at what the connections last reported. So after a failure it is restarted and
-/// looks again.
+/// looks again. Its timer also drives <see cref="ExhaustedSources"/>.
 /// </summary>
 internal sealed class OwnWritesActor : DescribedActor, IWithTimers
 {
@@ -24,6 +24,7 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
     private static readonly TimeSpan WhileHeld = TimeSpan.FromMilliseconds(50), AtRest = TimeSpan.FromSeconds(1);
 
     private readonly PeersServices _services;
+    private readonly ExhaustedSources _sources;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private long _alarms;
     private TimeSpan _interval;
@@ -31,6 +32,7 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
     public OwnWritesActor(PeersServices services)
     {
         _services = services;
+        _sources = new ExhaustedSources(services);
         Receive<Look>(_ => OnLook());
     }
 
@@ -51,6 +53,7 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
     {
         foreach (var database in _services.Databases.All)
             if (database.LocalWrites is { Held: { } hold } gate) Judge(database, gate, hold);
+        foreach (var database in _services.Databases.All) _sources.Check(database);
         LookEvery(_services.Databases.All.Any(IsHeld) ? WhileHeld : AtRest);
     }
 

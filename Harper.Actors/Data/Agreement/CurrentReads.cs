@@ -21,7 +21,16 @@ internal readonly struct CurrentReads(IDatabaseDirectory databases, AgreedTables
     /// <inheritdoc cref="ReadLeases.AllowFastPath(DatabaseName, TableName)"/>
     public bool AllowFastPath(DatabaseName database, TableName table) => agreed?.Leases.AllowFastPath(database, table) != false;
 
-    public bool NeedPreparing(ReadMode mode) => agreed is not null && (mode == ReadMode.Current || (mode == ReadMode.Default && agreed.Leases.AreInUse));
+    public bool NeedPreparing(ReadMode mode) => databases is DatabaseDirectory { Grace.IsRunning: true } || NeedLeader(mode);
+
+    /// <inheritdoc cref="ReplicaGrace"/>
+    /// <param name="named">The tables that the request reads, or null if it may read any.</param>
+    public ValueTask AwaitReplicasAsync(List<(DatabaseName Database, TableName Table)>? named, CancellationToken cancellation) =>
+        databases is DatabaseDirectory { Grace: { IsRunning: true } grace }
+            ? grace.WaitAsync(database => named?.Exists(one => one.Database == database) != false, cancellation)
+            : default;
+
+    private bool NeedLeader(ReadMode mode) => agreed is not null && (mode == ReadMode.Current || (mode == ReadMode.Default && agreed.Leases.AreInUse));
 
     /// <exception cref="OperationError">503.</exception>
     public static void RefuseStale(Caller caller, DatabaseName database, TableName table)
@@ -37,7 +46,8 @@ internal readonly struct CurrentReads(IDatabaseDirectory databases, AgreedTables
     public async ValueTask<Caller> PrepareAsync(
         Caller caller, ReadMode mode, List<(DatabaseName Database, TableName Table)>? named, CancellationToken cancellation)
     {
-        if (!NeedPreparing(mode)) return caller;
+        await AwaitReplicasAsync(named, cancellation).ConfigureAwait(false);
+        if (!NeedLeader(mode)) return caller;
         var leases = agreed!.Leases;
         var reached = named is null || !leases.AreInUse ? null : Reach(named);
         if (mode == ReadMode.Current && (reached is null or [] || !reached.TrueForAll(one => leases.IsLeased(one.Database, one.Table))))

@@ -31,6 +31,9 @@ public sealed class ResourceDirectory : IDisposable
     /// <inheritdoc cref="Borders.Outsiders.StrictPaths"/>
     internal IEnumerable<string> Closed => Known.Closed;
 
+    /// <summary>A database is closed, so the paths of its tables are missing.</summary>
+    internal bool LacksPaths => _databases.Closed.Any();
+
     private Paths Known
     {
         get

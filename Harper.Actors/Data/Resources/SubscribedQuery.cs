@@ -108,6 +108,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         try
         {
             session.Watch = watch;
+            session.FollowsChanges = true;
             session.Seen = SessionReads.OfSubscriber(table.Database.Engine.Catalog) ?? session.Seen;
             var access = session.Table(table.DatabaseName, table.Definition.Name, Grants.Read);
             var search = new QueryBinding(access.DatabaseName, access.Definition, session).Bind(query);

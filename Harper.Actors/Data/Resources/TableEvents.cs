@@ -1,7 +1,9 @@
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Subscribers;
 using Harper.Core.Messages;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Queries;
 using Harper.Core.Rest;
 
@@ -25,6 +27,18 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
     public IAsyncEnumerable<ResourceEvent> ReadAsync(CancellationToken cancellation) =>
         query.Reader.Subscribers.RunAsync(query.Reader.Caller, query.ToString(), EventsAsync, cancellation);
 
+    /// <summary>A subscription waits instead of failing, because an application subscribes only once, when it is loaded.</summary>
+    private async Task UntilReadableAsync(CancellationToken cancellation)
+    {
+        var database = query.Table.Database;
+        while (!await database.WaitUntilAsync(IsReadable, TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false))
+        {
+            if (database is DatabaseHandle { IsOpen: false }) database.RequireReplica(ReplicaUse.Read, query.Table.Definition);
+        }
+
+        bool IsReadable() => database.Replica().Allows(ReplicaUse.Read, query.Table.Definition);
+    }
+
     private async IAsyncEnumerable<ResourceEvent> EventsAsync(Subscriber subscriber)
     {
         var after = lastSeen ?? query.After;
@@ -34,6 +48,7 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
         var (heard, earlier) = (after is null ? null : LogPlace.Parse(after), PreviousCount);
         for (; ; earlier = 0)
         {
+            await UntilReadableAsync(subscriber.Ended).ConfigureAwait(false);
             using var result = new FollowedResult(query, subscriber);
             if (earlier > 0) place = result.IdOf(heard = await result.EarlierAsync(earlier).ConfigureAwait(false));
             if (place is null)

@@ -87,6 +87,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
             for (var i = 0; i < _group.Count; i++)
                 if (_group[i].Request is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 })
                     tail.DropBefore(Math.BitIncrement(trim.UpTo));
+            handle.NoteCompleteness();
             handle.Unlogged.Committed(engine);
             handle.Commits.Ring();
             if (outcome.SchemaChanged) handle.RaiseSchemaChanged();

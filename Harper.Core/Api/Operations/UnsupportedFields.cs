@@ -18,7 +18,7 @@ internal static class UnsupportedFields
         "create_table", "create_attribute", "create_index", "rename_attribute", "drop_attribute", "drop_index", "drop_table", "drop_database",
         "set_residency", "undo_table", "clear_quarantine", "clear_conflicts", "restore_conflict", "verify_database", "resync_database", "remove_node",
         "replace_node", "configure_cluster", "deploy_component", "drop_component", "add_user", "alter_user", "drop_user", "alter_role", "drop_role",
-        "create_api_key", "create_join_token", "set_read_leases",
+        "create_api_key", "create_join_token", "set_read_leases", "accept_data_loss",
     ];
 
     private static readonly Rule[] Rules =

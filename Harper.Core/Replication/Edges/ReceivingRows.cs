@@ -33,7 +33,7 @@ internal static class ReceivingRows
             }
         }
 
-        var sweep = section.Range is { } swept && filter.Edge == context.Self && step.Copying.Cursor is { Since: null } cursor
+        var sweep = section.Range is { } swept && filter.Edge == context.Self && step.Copying.Cursor is { Since: null, ShowsDeletes: true } cursor
             ? new RowSweep(
                 swept, cursor.Vector, step.State.Passing.WholeUpTo(context.Self, swept.Table), step.Copying.Given.Allows(swept.Table), receipts.ToImmutable())
             : null;

@@ -35,6 +35,9 @@ public abstract record CommitRequest
         /// <summary>One for each routed table that is written; default: none is.</summary>
         internal ImmutableArray<Routing.TableLoan> Loans { get; init; }
 
+        /// <summary>For each write to an incomplete replica: whether a complete one has the record, if it has answered. Null: none was asked.</summary>
+        internal bool?[]? ExistsOnPeer { get; init; }
+
         /// <summary>Null: every write may be skipped.</summary>
         internal WriteSteps? Steps { get; init; }
 
@@ -119,6 +122,9 @@ public abstract record CommitRequest
 
         /// <summary>The copy begins or resumes at this cursor, which may be behind the rows that an earlier session has delivered.</summary>
         internal bool IsStart { get; init; }
+
+        /// <summary>The floor of the source's log, at the start of a copy. Null if the source is a Harper node, a leaf or an edge.</summary>
+        internal ImmutableDictionary<NodeName, double>? SourceFloor { get; init; }
 
         /// <summary>The rows that the source has sent, in order, if some of them are committed separately; null: those of <see cref="Changes"/>.</summary>
         internal List<(TableName Table, Keys.RecordKey Key)>? SentKeys { get; init; }
@@ -430,4 +436,14 @@ public abstract record PositionUpdate
 
     /// <summary>The database needs no copy, because this is the first node of its cluster.</summary>
     public sealed record MarkHistory : PositionUpdate;
+
+    /// <inheritdoc cref="ReplicaTransitions.OnRowsElsewhere"/>
+    internal sealed record RowsElsewhere : PositionUpdate;
+
+    /// <summary>A repair of the files has lost rows that peers may have.</summary>
+    internal sealed record RowsLost : PositionUpdate;
+
+    /// <summary>The replica goes on with the rows that it has.</summary>
+    /// <param name="Exhausted">The state in which no source was left. Null: an operator has decided.</param>
+    internal sealed record AcceptRows(MissingRows? Exhausted) : PositionUpdate;
 }

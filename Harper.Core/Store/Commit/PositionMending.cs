@@ -19,6 +19,7 @@ internal static class PositionMending
         var before = state.Positions;
         var positions = before;
         if (Lost(MetaKind.Head)) positions = positions with { Head = Newest(state, positions) };
+        if (Lost(MetaKind.MissingRows)) positions = ReplicaTransitions.Mark(positions, MissingCause.Repair);
         if (Lost(MetaKind.TrimmedTo)) positions = positions with { TrimmedTo = positions.Head };
         if (Lost(MetaKind.HasHistory)) positions = positions with { HasHistory = !positions.Through.IsEmpty };
         foreach (var (kind, id) in unreadable)

@@ -40,8 +40,10 @@ public static class DatabaseMending
 
         nameless += DropNameless(state);
         blobs.Write(state);
-        Finish(state);
-        return new MendingReport(name, [.. damage], tables.DrainToImmutable()) { Nameless = nameless, MayLack = damage.Any(each => each.MayLose) || HidesLoss(lost) };
+        var report = new MendingReport(name, [.. damage], tables.DrainToImmutable()) { Nameless = nameless, MayLack = damage.Any(each => each.MayLose) || HidesLoss(lost) };
+        report = report with { NeedsRows = !name.IsSystem && (!report.LosesNothing || lost.Any(stretch => stretch.Family == Family.Rows)) };
+        Finish(state, report.NeedsRows);
+        return report;
     }
 
     /// <summary>
@@ -124,9 +126,11 @@ public static class DatabaseMending
         return dropped;
     }
 
-    private static void Finish(DatabaseState state)
+    private static void Finish(DatabaseState state, bool needsRows)
     {
         var after = SetBack.AfterDamage(state.Positions, state.Self, state.NewGuid());
+        var hasPeers = !state.Positions.PeerIncarnations.IsEmpty || !state.Positions.Cursors.IsEmpty;
+        if (needsRows && hasPeers) after = ReplicaTransitions.Mark(after, MissingCause.Repair);
         using var batch = state.Store.CreateBatch();
         Receipts.RemoveAll(batch);
         PositionsStore.Write(batch, state.Positions, after, state.Origins);

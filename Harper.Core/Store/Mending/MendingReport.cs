@@ -22,6 +22,9 @@ public sealed record MendingReport(DatabaseName Database, ImmutableArray<StoreDa
     /// <summary>Whether the unreadable parts may have held writes that are recorded nowhere else.</summary>
     public bool MayLack { get; init; }
 
+    /// <summary>Whether rows may be missing or outdated until they are copied from a peer.</summary>
+    internal bool NeedsRows { get; init; }
+
     public bool LosesNothing => !MayLack && Nameless == 0 && Tables.All(table => table.Missing == 0 && table.Keys.IsEmpty);
 
     /// <summary>The report for an operator, line by line.</summary>

@@ -17,6 +17,7 @@ internal static class SnapshotRules
     public static string? SourceObstacle(ReplicationPositions positions, DatabaseCatalog catalog, TableFilter filter, NodeName self)
     {
         if (positions.Copy is not null) return "the source is still copying the database";
+        if (!new ReplicaState(positions).Allows(ReplicaUse.Copy)) return "the source lacks rows";
         var filtersDeclarations = catalog.Hidden.Count > 0
             && (!filter.ByDefault || catalog.Tables.Values.Any(table => table.IsOfSql && !LocalTables.MayPass(catalog, table.Name, filter)));
         return filtersDeclarations ? "only some of the objects that DDL has created replicate" : CommonObstacle(positions, catalog, self);

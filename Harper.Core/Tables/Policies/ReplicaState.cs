@@ -45,6 +45,12 @@ internal enum ReplicaGap
 /// <param name="MissingBlobs">The number of blob contents that rows refer to and that the replica lacks.</param>
 internal readonly record struct ReplicaState(ReplicationPositions Positions, long MissingBlobs = 0)
 {
+    /// <summary>Whether every read is allowed, whatever its table.</summary>
+    public bool ServesAllReads => Positions is { Missing: null, Copy: null, Rest: null };
+
+    /// <summary>What this replica tells the receiver of a copy about itself.</summary>
+    public MissingCause LacksAsSource => Allows(ReplicaUse.Copy) ? MissingCause.None : Positions.Missing!.Cause;
+
     public bool Allows(ReplicaUse use, TableDefinition? table = null) => GapFor(use, table) == ReplicaGap.None;
 
     /// <param name="table">Null: the question is about the whole database.</param>
@@ -76,7 +82,7 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
     }
 
     /// <summary>No peer has the rows of a local table, and the replicas of a fully sharded table track their shares themselves (rule 43).</summary>
-    private static bool IsFilledByCopy(TableDefinition table) => table is { Replicate: not false, IsRouted: false } and not { IsPending: true, Id: 0 };
+    public static bool IsFilledByCopy(TableDefinition table) => table is { Replicate: not false, IsRouted: false } and not { IsPending: true, Id: 0 };
 
     private bool LacksCommits(ReplicaUse use, TableDefinition? table) => use switch
     {

@@ -230,7 +230,7 @@ public sealed record ReplicationPositions
     public bool HasHistory { get; init; }
 
     /// <summary>The database is getting its first rows from a peer, so a record that it lacks may exist all the same.</summary>
-    internal bool IsFirstCopyRunning => Copy is not null && !HasHistory;
+    internal bool IsFirstCopyRunning => Copy is not null && (!HasHistory || Missing?.Cause == MissingCause.Join);
 
     /// <summary>The first copy left out rows that did not change after this time (R-SYN-05). Null: it left out nothing.</summary>
     public double? Since { get; init; }

@@ -26,6 +26,8 @@ public static class SetBack
             Head = positions.Head,
             HasHistory = positions.HasHistory,
             Since = positions.Since,
+            Missing = positions.Missing is { } missing ? missing with { Merged = [] } : null,
+            MayHaveLostRows = positions.MayHaveLostRows,
             HeldBack = positions.HeldBack,
             Through = own > 0 ? ImmutableDictionary<NodeName, double>.Empty.Add(self, own) : ImmutableDictionary<NodeName, double>.Empty,
             Floor = own > 0 ? floor.SetItem(self, own) : floor,

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Callers;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Devices;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
@@ -42,7 +43,7 @@ internal sealed class DeviceEndpoint(
         if (request is DeviceRequest.Greeting greeting)
         {
             // The tables of a closed database have no paths. A device that heard so would take back all its writes to them.
-            if (data.Databases.Closed.Any() && !Array.TrueForAll(greeting.Tables, resources.All.ContainsKey))
+            if (data.Databases.MayLackTables() && !Array.TrueForAll(greeting.Tables, resources.All.ContainsKey))
                 throw RoundHolders.Later($"{holders.Self} cannot use one of its databases now");
             var doubts = await holders.DoubtsAsync(greeting.Tables, aborted).ConfigureAwait(false);
             return ResourceAnswer.Json(json => Greet(caller, greeting, doubts, json));

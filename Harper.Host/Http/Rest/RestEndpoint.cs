@@ -1,5 +1,6 @@
 using Harper.Actors.Callers;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Core.Identity;
@@ -123,10 +124,14 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
 
             // Wrong credentials and revoked certificates are refused on every path.
             await front.IdentifyAsync(context).ConfigureAwait(false);
+            data.Databases.RequireAllTables();
             await writer.WriteTextAsync(404, "Not found\n").ConfigureAwait(false);
             return;
         }
         RequestMeter.Of(context)?.Route = "/" + resource.Path;
+
+        // The resource at the root would take the path of a closed table for one of its own.
+        if (resource.Path.Length == 0 && data.Databases.Closed.Any()) data.Databases.RequireAllTables();
         var method = context.Request.Method;
         if (!KnownMethods.Contains(method)) throw new OperationError(501, $"Method {method} is not recognized") { Kind = "ServerError" };
         writer.Allow = resource.Methods;
@@ -181,6 +186,12 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         return endpoint.AnswerAsync(context, started, session => RequestOf(context, "", session, "/".AsMemory(), default));
     }
 
+    private OperationError NoResource(string path)
+    {
+        data.Databases.RequireAllTables();
+        return new OperationError(404, $"No resource was found to handle {path}");
+    }
+
     private static string BaseOf(IResource resource) => resource.HasParameters ? "" : resource.Path;
 
     private ResourceRequest RequestOf(HttpContext context, string resourcePath, DataSession session, ReadOnlyMemory<char> path, ReadOnlyMemory<char> query) => new()
@@ -211,7 +222,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         {
             await EventStreams.SendMessagesAsync(context, form.Type, async listen =>
             {
-                var resource = resources.Find(path.Span) ?? throw new OperationError(404, $"No resource was found to handle {path}");
+                var resource = resources.Find(path.Span) ?? throw NoResource(path.ToString());
                 var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
                 var seen = await EnterSessionAsync(context, resource, caller).ConfigureAwait(false);
                 session = data.Open(caller);
@@ -240,7 +251,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
 
         async IAsyncEnumerable<ResourceEvent> EventsOfAsync(LiveQuery asked)
         {
-            var resource = resources.Find(asked.Path) ?? throw new OperationError(404, $"No resource was found to handle {asked.Path}");
+            var resource = resources.Find(asked.Path) ?? throw NoResource(asked.Path);
             using var session = data.Open(caller);
             var request = RequestOf(context, BaseOf(resource), session, asked.Path.AsMemory(), asked.Query.AsMemory());
             var events = resource.SubscribeAsync(request with { Method = "GET", Body = GivenBody.Empty }, asked.After, ended.Token);

@@ -6,6 +6,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Permissions;
+using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -64,7 +65,7 @@ internal sealed class AccessDatabase(IDatabaseDirectory databases)
     /// <summary>A row with the condition that it is still so.</summary>
     public (T? Row, WriteCondition Unchanged) Read<T>(TableSpec table, string id) where T : class
     {
-        using var view = Handle?.OpenView();
+        using var view = OpenView();
         return view?.Catalog.Find(table.Name) is { } found && view.TryRead(found, KeyCodec.FromText(id), out var record)
             ? (Parse<T>(record), WriteCondition.AsRead(RecordTag.Of(record.Record), null))
             : (null, WriteCondition.New);
@@ -74,7 +75,7 @@ internal sealed class AccessDatabase(IDatabaseDirectory databases)
     /// <param name="after">Null: from the first.</param>
     public IEnumerable<T> Scan<T>(TableSpec table, string? after = null) where T : class
     {
-        using var view = Handle?.OpenView();
+        using var view = OpenView();
         if (view?.Catalog.Find(table.Name) is not { } found) yield break;
         using var rows = view.Scan(found, after is null ? default(RecordKey?) : KeyCodec.FromText(after));
         while (rows.MoveNext())
@@ -154,4 +155,9 @@ internal sealed class AccessDatabase(IDatabaseDirectory databases)
     {
         SchemaDefined = true,
     };
+
+    /// <summary>A lost row would give a person the default role, and a restored one would revive a session that has ended.</summary>
+    private IReadView? OpenView() => Handle is { } database && database.Replica().LacksAsSource is MissingCause.Repair or MissingCause.Restore
+        ? database.OpenClientView()
+        : Handle?.OpenView();
 }

@@ -36,14 +36,14 @@ public sealed class SetBackSpecs : IDisposable
         Chunk("k1", Copied(501, Put("k1", ("x", 1))), Copied(502, Put("k2", ("x", 2))));
         ((ScarceStore)_database.Store).Room = 30;
         var next = new CommitRequest.CopyChunk([Copied(504, Put("k4", ("x", 4)))], Cursor("k2"));
-        _database.Engine.Commit([next, new CommitRequest.Local([.. Enumerable.Range(0, 100).Select(key => Insert($"z{key}"))], null)], _database.Now);
+        _database.Engine.Commit([next, new CommitRequest.Local([.. Enumerable.Range(0, 100).Select(key => Upsert($"z{key}"))], null)], _database.Now);
         Assert.Equal(("id=k2 x=2", null), (_database.Read("k2"), _database.Read("k3")));
     }
 
     [Fact]
     public void A_copy_should_remove_rows_that_its_source_has_had_and_has_no_more()
     {
-        _database.Write(Insert("k4a", ("x", "written since")));
+        _database.Write(Upsert("k4a", ("x", "written since")));
         Begin();
         Chunk("k2", Copied(502, Put("k2", ("x", 2))));
         Chunk("k5", Copied(505, Put("k5", ("x", 5))), Copied(507, Patch("k5", ("y", 7))));

@@ -64,7 +64,8 @@ internal sealed class DatabaseFollower(BucketParts parts, bool isInPlace)
             parts.Log.LogWarning("The bucket lacks the database '{Database}' from {Time} until its next base", database.Name, MomentPlan.Text(mark));
         var head = new DatabaseHead(Guid.Empty, before?.Run == Guid.Empty ? before.Since : mark, 0, 0)
         {
-            Obstacle = RefusalOf(database) ?? (database.Engine.Positions.IsFirstCopyRunning ? "it was taking its first copy" : null),
+            Obstacle = RefusalOf(database) ?? (database.Engine.Positions.IsFirstCopyRunning ? "it was taking its first copy"
+                : database.Replica().Allows(ReplicaUse.Copy) ? null : "its replica was incomplete"),
         };
         if (head.Obstacle is not null) await EndAsync(database).ConfigureAwait(false);
         else if (await database.CommitAsync(new CommitRequest.KeepJournal(Guid.NewGuid())).ConfigureAwait(false) is CommitResult.Rejected refused)
@@ -133,7 +134,8 @@ internal sealed class DatabaseFollower(BucketParts parts, bool isInPlace)
         SettledTo = positions.SettledTo,
         Members = [.. (parts.Members.Of(name) ?? []).Select(member => member.Name).Concat(parts.Members.FarOf(name)).Select(member => member.Value)],
         HasOriginals = !positions.Cursors.IsEmpty,
-        IsWhole = positions is { Copy: null, Rest: null, Since: null } && positions.Covers.Values.All(covered => covered == TableFilter.All)
+        IsWhole = positions is { Copy: null, Rest: null, Since: null, Missing: null }
+            && positions.Covers.Values.All(covered => covered == TableFilter.All)
             && positions.RowFilters.Values.All(filter => filter.Edge != parts.Node.Self),
     };
 }

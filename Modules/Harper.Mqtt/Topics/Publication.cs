@@ -137,6 +137,7 @@ internal sealed class Publication
     {
         if (broker.Databases.Find(table.Database)?.Engine.Catalog.Find(table.Name) is null) return null;
         using var session = broker.Data.Open(new Caller(null, SuperUser: true));
+        session.FollowsChanges = true;
         var access = session.Table(table.Database, table.Name, Grants.Read);
         if (await session.FindAsync(access, key).ConfigureAwait(false) is not { } found) return null;
         var record = (session.TextsOf(access)?.WithTexts(found) ?? found).Record;

@@ -3,6 +3,7 @@ using System.Text;
 using Harper.Actors.Databases;
 using Harper.Actors.Platforms;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 
 namespace Harper.Actors.Operations.Backup;
 
@@ -19,7 +20,14 @@ public static class BackupArchive
 
     /// <param name="databases">Each database is saved when its turn comes, so that its old files are kept no longer than necessary.</param>
     public static Task WriteAsync(IEnumerable<IDatabaseHandle> databases, Stream to, CancellationToken cancellation) =>
-        WriteSavedAsync(databases.Select(database => database.Save()), to, cancellation);
+        WriteSavedAsync(databases.Select(SaveComplete), to, cancellation);
+
+    /// <summary>A backup of an incomplete replica would replace good ones as they rotate.</summary>
+    private static SavedDatabase SaveComplete(IDatabaseHandle database)
+    {
+        database.RequireReplica(ReplicaUse.Copy);
+        return database.Save();
+    }
 
     /// <summary>Removes the saved files when they are written.</summary>
     internal static async Task WriteSavedAsync(IEnumerable<SavedDatabase> databases, Stream to, CancellationToken cancellation)

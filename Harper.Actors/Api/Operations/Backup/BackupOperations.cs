@@ -1,9 +1,11 @@
 using System.Globalization;
+using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
 using Harper.Actors.Platforms;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Time;
 
 namespace Harper.Actors.Operations.Backup;
@@ -30,9 +32,10 @@ public sealed class BackupOperations(IDatabaseDirectory databases, IJobs jobs, I
         foreach (var part in (string[])["table", "tables"])
             if (call.Fields.Has(part)) throw OperationError.Bad($"'{part}' is not possible: a backup holds whole databases");
         var name = call.Fields.Text("database") ?? call.Fields.Text("schema") ?? otherwise;
-        if (name != AllDatabases && databases.Find(new DatabaseName(name)) is null) throw OperationError.NotFound($"database '{name}' does not exist");
+        if (name != AllDatabases) databases.Require(new DatabaseName(name), 404);
         if (name == AllDatabases && databases.Closed.ToList() is [var closed, ..])
             throw new OperationError(503, $"A backup of all databases would lack '{closed}', so save the others by name. {databases.WhyClosed(closed)}");
+        foreach (var database in Chosen(name)) database.RequireReplica(ReplicaUse.Copy);
         return name;
     }
 

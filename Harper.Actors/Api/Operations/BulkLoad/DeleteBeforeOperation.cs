@@ -73,7 +73,7 @@ public sealed class DeleteBeforeOperation(IDatabaseDirectory databases, IJobs jo
     /// <summary>Finds the next rows to delete, and the key to continue after; null: the table was read to its end.</summary>
     private static (ImmutableArray<(RecordKey Key, Stamp Stamp)> Rows, RecordKey? Next) Find(IDatabaseHandle database, TableName name, double before, RecordKey? after)
     {
-        using var view = database.OpenView();
+        using var view = database.OpenClientView();
         var table = view.Catalog.Find(name) ?? throw OperationError.NotFound($"Table '{database.Name}.{name}' does not exist");
         var created = CreatedTime(table);
         var found = ImmutableArray.CreateBuilder<(RecordKey, Stamp)>();

@@ -7,6 +7,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.Verification;
 
@@ -56,6 +57,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
     {
         try
         {
+            database.RequireReplica(ReplicaUse.Count, _compared);
             for (var attempt = 0; attempt < 2; attempt++)
             {
                 if (await IsEqualAsync(DigestForm.Full, cancellation).ConfigureAwait(false)) return new TableVerdict(peer, TableVerdict.Equal, 0, 0, 0, null);

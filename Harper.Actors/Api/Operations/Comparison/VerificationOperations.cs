@@ -4,6 +4,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Verification;
 
 namespace Harper.Actors.Operations.Verification;
@@ -44,6 +45,7 @@ public sealed class VerificationOperations(IDatabaseDirectory databases) : IOper
         var database = databases.Require(arguments.Database, 404);
         if (!database.Engine.Catalog.Hidden.ContainsKey(arguments.Table)) database.Require(arguments.Table, 404);
         ExchangeOperations.RefuseFiltered(database, arguments.Table, call);
+        if (call.Caller.Node is not null) database.RequireReplica(ReplicaUse.Count, database.Engine.Catalog.Find(arguments.Table));
         return ValueTask.FromResult(new OperationAnswer(200, writer => Write(writer, database, arguments)));
     }
 

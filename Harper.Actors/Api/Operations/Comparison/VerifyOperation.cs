@@ -37,6 +37,7 @@ public sealed class VerifyOperation(IDatabaseDirectory databases, DatabaseCompar
         // An empty result would pass for a successful check.
         if (IsJoining() && comparison.All.All(database => database.Engine.Catalog.Tables.Count == 0))
             throw new OperationError(503, "This node is still joining the cluster and has no tables to compare: try again once it is ready");
+        if (only is null && databases.Closed.ToList() is [var closed, ..]) databases.Require(closed, 404);
         var verdicts = await comparison.RunAsync(Chosen(only), inStep: false, cancellation).ConfigureAwait(false);
         return new OperationAnswer(200, writer => Write(writer, verdicts));
     }

@@ -23,7 +23,7 @@ internal sealed class PreparedKeyRead(BoundTable table, TableAccess access, Json
 
     public override ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer)
     {
-        if (!Reads.AllowFastPath(table.Database.Name, table.Definition.Name)) return new(false);
+        if (!table.ServesAllReads || !Reads.AllowFastPath(table.Database.Name, table.Definition.Name)) return new(false);
         if (table.Definition.Declaration is { IsPopulated: false }) return new(false);
         if (_isTooLong || !table.IsCurrent || RecordKeys.ReadNames(list, _keyType, errorStatus) is not { Count: <= MostKeys } keys) return new(false);
         answer.WriteStartArray();

@@ -54,7 +54,7 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
     public override ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer) =>
         !table.IsCurrent || PathKey.TryParse(Key, table.Definition) is not { } key ? new(false)
         : mode is { } write ? TryWriteAsync(write, key, list)
-        : new(Reads.AllowFastPath(table.Database.Name, table.Definition.Name) && TryRead(key, answer));
+        : new(table.ServesAllReads && Reads.AllowFastPath(table.Database.Name, table.Definition.Name) && TryRead(key, answer));
 
     private bool TryRead(KeyName key, Utf8JsonWriter answer)
     {

@@ -85,6 +85,7 @@ internal static class TableDescription
         }
         var count = counts.Of(view, table);
         json.WriteNumber("record_count", count);
+        if (!database.Replica().Allows(Core.Positions.ReplicaUse.Read, table)) json.WriteBoolean("incomplete", true);
         json.WriteNumber("table_size", hidesRows ? 0 : TableBytes(statistics, table.Name));
         json.WriteNumber("db_audit_size", hidesRows ? 0 : statistics.LogBytes);
         if (count > 0 && counts.LastUpdated(view, table, () => LastUpdated(database, view, table)) is { } updated)

@@ -18,6 +18,11 @@ internal sealed record LifeParts(
 
     public NodeName Self => View.Settings.Self;
 
+    public IncompletePeers IncompletePeers => LazyInitializer.EnsureInitialized(ref field, () => new IncompletePeers(this));
+
+    /// <summary>Whether peers reject this node because its certificate has expired.</summary>
+    public Func<bool> HasExpiredCertificate { get; init; } = () => false;
+
     /// <summary>Reads the one word about its membership that a node keeps to itself over restarts.</summary>
     public required Func<string?> ReadMark { get; init; }
 

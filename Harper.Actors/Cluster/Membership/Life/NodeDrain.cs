@@ -86,6 +86,7 @@ internal sealed class NodeDrain(LifeParts parts, Func<Task> markDrained)
         var databases = parts.Databases.All.Where(database => !database.Name.IsSystem);
         _logs ??= await Task.WhenAll(databases.Select(database => OwedLog.WholeAsync(parts, database))).ConfigureAwait(false);
         if (_logs.Select(log => log.Awaited).OfType<string>().ToArray() is [_, ..] unconfirmed) return unconfirmed;
+        if (await parts.IncompletePeers.ObstaclesAsync(cancellation).ConfigureAwait(false) is [_, ..] incomplete) return incomplete;
 
         // Replicas miss lost changes only of nodes that have a share, so the share must outlast the writes.
         if (parts.View.Current.Records.Find(parts.Self) is { IsLeaving: true, IsDrained: false })

@@ -33,6 +33,7 @@ internal static class NodeStop
                      from link in peer.Databases.Values
                      where link.Sending is { Connected: true, Copying: true }
                      select $"{peer.Peer} is copying '{link.Database}' from it";
+        copies = copies.Concat(await parts.IncompletePeers.ObstaclesAsync(cancellation).ConfigureAwait(false));
         return [.. logs.Select(log => log.OnlyHere).Prepend(parts.Consensus.WhyNeeded()).OfType<string>(), .. parts.Rows.Needed, .. copies];
     }
 

@@ -1,5 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Peers;
+using Harper.Core.Positions;
 
 namespace Harper.Actors.Membership;
 
@@ -38,6 +39,16 @@ internal sealed class Readiness(Func<string?> backlog, TimeProvider time)
         : IsShutOut(peers) && databases.All.All(HasNoRecords) ? "a peer that lets it in"
         : peers.All.Any(peer => peer.Plan.Dialled.Any(link => IsBehind(peer.Databases.GetValueOrDefault(link.Database.Value)))) ? "changes of its peers"
         : null;
+
+    /// <summary>The local fault that fails <c>/ready?strict</c>, without names. A partition is none, because it may affect all nodes at once.</summary>
+    public static string? FaultOf(LifeParts parts)
+    {
+        var databases = parts.Databases;
+        if (databases.Closed.Any()) return "has closed a database";
+        if (databases.All.Any(database => !database.Replica().Allows(ReplicaUse.Read))) return "has an incomplete replica of a database";
+        if (databases.All.Any(database => database.RefusesWrites is not null)) return "cannot write to its disk";
+        return parts.HasExpiredCertificate() ? "has an expired certificate" : null;
+    }
 
     private static bool IsShutOut(PeerBoard peers)
     {

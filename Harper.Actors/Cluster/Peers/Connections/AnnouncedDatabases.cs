@@ -38,9 +38,12 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
         }
 
         var edits = SchemaAnnouncement.Edits(catalog, name, tables.Where(table => filter.Allows(table.Table)));
-        if (edits.IsEmpty) return;
+        var isNew = services.Databases.Find(name)?.Engine.Positions is null or { HasHistory: false, Through.IsEmpty: true, Missing: null };
+        var lacksRows = announced.HasRows && isNew && tables.Any(table => filter.Allows(table.Table));
+        if (edits.IsEmpty && !lacksRows) return;
         _making.Add(name);
-        MakeAsync(name, edits).PipeTo(connection, success: () => new Made(name, null), failure: error => new Made(name, error.GetBaseException()));
+        MakeAsync(name, edits, lacksRows)
+            .PipeTo(connection, success: () => new Made(name, null), failure: error => new Made(name, error.GetBaseException()));
     }
 
     /// <summary>Looks again at the tables that might not flow when they were announced.</summary>
@@ -65,9 +68,12 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
         return true;
     }
 
-    private async Task MakeAsync(DatabaseName name, ImmutableArray<SchemaEdit> edits)
+    private async Task MakeAsync(DatabaseName name, ImmutableArray<SchemaEdit> edits, bool lacksRows)
     {
         var (database, _) = await services.Databases.CreateAsync(name).ConfigureAwait(false);
-        await database.CommitAsync(new CommitRequest.Schema(edits)).ConfigureAwait(false);
+
+        // No client may find the tables before the replica knows that they are incomplete.
+        if (lacksRows) await database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.RowsElsewhere()])).ConfigureAwait(false);
+        if (!edits.IsEmpty) await database.CommitAsync(new CommitRequest.Schema(edits)).ConfigureAwait(false);
     }
 }

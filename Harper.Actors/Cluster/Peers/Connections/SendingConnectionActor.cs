@@ -354,7 +354,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             var catalog = database.Engine.Catalog;
             var filter = Within(_services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), database);
             var tables = SchemaAnnouncement.OfDatabase(catalog, filter, _state.Dialect.KnowsOptions, withSchema: !_changes.LacksSchemas);
-            if (!tables.IsEmpty) Send(new ControlFrame.DbSchema(tables, database.Name));
+            var hasRows = _connection.First.Announcement?.Capabilities.Contains(WireCapabilities.Release5) == true && database.IsSourceOfRows(filter);
+            if (!tables.IsEmpty) Send(new ControlFrame.DbSchema(tables, database.Name) { HasRows = hasRows });
         }
     }
 

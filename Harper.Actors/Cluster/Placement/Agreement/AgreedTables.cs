@@ -12,6 +12,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -104,10 +105,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
                 throw Unavailable($"This node {LoneDrops.Describe(database, table)}");
         }
 
-        // The vector of an attached node has passed over what a wider filter or direction is still bringing.
-        if (database.Engine.Positions.Copy is not null && consensus.OtherVoters is null
-            && !await database.WaitUntilAsync(() => database.Engine.Positions.Copy is null, ArrivalDeadline, cancellation).ConfigureAwait(false))
-            throw Unavailable($"This node is still copying database '{database.Name}': try again, or ask another node");
+        await database.RequireReplicaAsync(ReplicaUse.ReadCurrent, ArrivalDeadline, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Has the cluster decide that a table ends, if it is agreed, so that nodes which are away drop it too. An older leader decides nothing.</summary>

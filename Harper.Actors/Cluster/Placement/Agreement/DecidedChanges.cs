@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Snapshots;
@@ -69,7 +70,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     /// <summary>Null unless the last decision is of this group, and the database has it or can get it from the waiting ones.</summary>
     public ReadIndex? ReadIndexIn(Guid group)
     {
-        if (databases.Find(name) is not { Engine.Positions.IsFirstCopyRunning: false } database) return null;
+        if (databases.Find(name) is not { } database || !database.Replica().Allows(ReplicaUse.Lead)) return null;
         lock (_gate)
         {
             if (_last is null || !Guid.TryParseExact(_last.Group, "N", out var own) || own != group) return null;

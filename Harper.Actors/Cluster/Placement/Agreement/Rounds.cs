@@ -7,6 +7,7 @@ using Harper.Core.Commit;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -294,7 +295,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
             if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
             var database = parts.Databases.Find(decided.Name) ?? throw Resign(lead, parts, $"cannot use its database '{decided.Name}'");
             var isLate = Stopwatch.GetElapsedTime(began) > CatchUpDeadline;
-            if (database.Engine.Positions.IsFirstCopyRunning)
+            if (!database.Replica().Allows(ReplicaUse.Lead))
             {
                 if (isLate) throw Resign(lead, parts, $"is still copying database '{decided.Name}'");
                 continue;

@@ -8,6 +8,7 @@ using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Time;
 using Harper.Core.Values;
@@ -107,7 +108,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
             // A database that a single node has dropped keeps its last decision, and must not prevent transfers for good.
             if (decided.Last?.Last is not { Version: > 0 } last || parts.Databases.Find(name) is not { } database) continue;
             decided.Apply();
-            var isReady = !database.Engine.Positions.IsFirstCopyRunning
+            var isReady = database.Replica().Allows(ReplicaUse.Lead)
                 && await database.WaitForVersionAsync(last, TimeSpan.FromSeconds(1), cancellation).ConfigureAwait(false);
             if (!isReady) throw new VoterLinkException($"it is still catching up with database '{name}'");
         }

@@ -6,6 +6,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
@@ -99,6 +100,7 @@ internal static class HolderAnswers
     public static void RefuseWhileCopying(SpreadTable table)
     {
         if (table.Database.Engine.Positions.Copy is not null) throw new OperationError(503, "it is still copying the database");
+        if (table.Database.Replica().LacksAsSource == MissingCause.Repair) throw new OperationError(503, "it is still repairing the database");
     }
 
     private static TableDefinition DefinitionIn(IReadView view, SpreadTable table) => table.In(view.Catalog) ?? throw OperationError.NotFound("it has dropped the table");

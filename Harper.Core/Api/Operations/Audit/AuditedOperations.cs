@@ -16,7 +16,7 @@ internal static class AuditedOperations
         "drop_database", "set_residency", "undo_table", "import_upload", "deploy_component", "add_component", "drop_component", "set_component_file",
         "set_configuration", "set_bucket", "add_certificate", "remove_certificate", "renew_certificates", "get_key",
         "add_ssh_key", "update_ssh_key", "delete_ssh_key", "set_ssh_known_hosts",
-        "transfer_leadership", "set_preferred_leaders", "set_read_leases",
+        "transfer_leadership", "set_preferred_leaders", "set_read_leases", "accept_data_loss",
         "create_join_token", "add_node", "add_node_back", "update_node", "remove_node", "replace_node", "move_node", "run_alone", "reset_consensus",
         "configure_cluster", "cluster_set_routes", "cluster_delete_routes", "set_link", "pause_link", "resume_link",
         "delete_audit_logs_before", "delete_transaction_logs_before", "export_local", "export_to_s3", "get_backup", "end_session");

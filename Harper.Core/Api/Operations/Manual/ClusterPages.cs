@@ -99,6 +99,9 @@ internal static class ClusterPages
           from text the node to copy from
           to text instead: an original to copy to
           > {"database": "data", "from": "server-two"}
+        accept_data_loss: Makes an incomplete replica serve the rows that it has, and clears the alarm about lost rows.
+          database! text the database
+          > {"database": "data"}
         verify_database verify: Compares every table with every peer, and merges differences.
           database text one database; without it, all
         table_digest: Answers with the digest of a table's rows.
@@ -277,6 +280,8 @@ internal static class ClusterPages
         device_round: Tells a peer which writes of a device this node has taken, or lets it take them.
         peer_sessions: Lists the SQL sessions and locks of this node for a peer, or signals a session.
         node_time: Tells a peer the time of this node.
+        find_keys: Tells a peer with an incomplete replica which records exist.
+        incomplete_replicas: Tells a peer which databases are incomplete on this node.
         range_digest: Gives a peer the digests of ranges of rows.
         exchange_rows: Merges a range of rows with a peer.
         exchange_blob: Gives a peer the content of a blob, or takes it.

@@ -27,5 +27,8 @@ internal static class Greeting
         name.Announcement is { } announced && announced.Capabilities.Contains(WireCapabilities.Vectors) ? announced : null;
 
     private static PeerAnnouncement Announcement(Guid node, ReplicationPositions positions, NodeName peer) =>
-        new(WireCapabilities.All, node, positions.Incarnation, positions.Head, PeerMarks.Of(positions, peer));
+        new(WireCapabilities.All, node, positions.Incarnation, positions.Head, PeerMarks.Of(positions, peer))
+        {
+            IsIncomplete = !new ReplicaState(positions).Allows(ReplicaUse.Copy),
+        };
 }

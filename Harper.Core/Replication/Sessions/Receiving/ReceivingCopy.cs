@@ -70,12 +70,14 @@ internal static class ReceivingCopy
         }
 
         var cursor = step.Copying.Resumes is { } cut && start?.StartTime == cut.StartPosition ? Resumed(step, cut, vector) : Fresh(step, start, vector);
+        if (start?.Source?.Lacks > cursor.SourceLacks) cursor = cursor with { SourceLacks = start.Source.Lacks };
         var measure = CopyMeasure.From(new CopyBeginning(moment.Now, cursor.Rows, cursor.Bytes), start?.Source?.Records);
         step.CopyBegins();
         step.Copying = step.Copying with { Stage = CopyStage.Running, Cursor = cursor, LastRow = null, Resumes = null, Measure = measure, Snapshot = null };
         if (vector.TryGetValue(context.Self, out var own) && own > PeerMarks.Known(moment.Positions, context.Self))
             step.Apply(new CommitRequest.OwnWritesAhead(own, context.Peer), null);
-        step.Apply(new CommitRequest.CopyChunk([], cursor) { IsStart = true }, null);
+        var floor = context.IsFromEdge || context.IsFromLeaf ? null : start?.Source?.Floor;
+        step.Apply(new CommitRequest.CopyChunk([], cursor) { IsStart = true, SourceFloor = floor }, null);
     }
 
     /// <summary>Hands the rows of consecutive messages to the writer as one chunk, together with the cursor.</summary>

@@ -21,7 +21,11 @@ public abstract record ReceivingEffect
     public sealed record Apply(CommitRequest? Request, double? Position, long Bytes) : ReceivingEffect;
 
     /// <summary>The peer announced tables of another database, as happens on <c>system</c>. Make that database if it replicates and is not here.</summary>
-    public sealed record EnsureElsewhere(DatabaseName Database, ImmutableArray<AnnouncedTable> Tables) : ReceivingEffect;
+    public sealed record EnsureElsewhere(DatabaseName Database, ImmutableArray<AnnouncedTable> Tables) : ReceivingEffect
+    {
+        /// <inheritdoc cref="ControlFrame.DbSchema.HasRows"/>
+        internal bool HasRows { get; init; }
+    }
 
     /// <summary>To the coordinator: this session is ready for its turn.</summary>
     public sealed record AskTurn(bool Copy) : ReceivingEffect;

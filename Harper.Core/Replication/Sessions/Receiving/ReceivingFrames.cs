@@ -39,7 +39,7 @@ internal static class ReceivingFrames
     {
         if (schema.Database == step.Context.Database) Ensure(step, schema.Tables);
         // Only sockets for the database system speak of other databases. This is how new databases spread.
-        else if (step.Context.Database.IsSystem) step.Add(new ReceivingEffect.EnsureElsewhere(schema.Database, schema.Tables));
+        else if (step.Context.Database.IsSystem) step.Add(new ReceivingEffect.EnsureElsewhere(schema.Database, schema.Tables) { HasRows = schema.HasRows });
     }
 
     /// <summary>Makes the tables and attributes that are missing here. The edits go through the same queue as the rows that need them.</summary>

@@ -17,6 +17,9 @@ internal sealed record SupplyState
     /// <summary>The floor under which the stream was planned; null: the peer was served a copy, or no copy had ended here.</summary>
     public ImmutableDictionary<NodeName, double>? PlannedFloor { get; init; }
 
+    /// <summary>Why this node lacked rows when it began to serve the peer.</summary>
+    public MissingCause Lacked { get; init; }
+
     /// <summary>Some member does not stream to this node.</summary>
     public bool IsApart { get; init; }
 
@@ -64,11 +67,21 @@ internal static class OwnSupply
     public static void OnPlanned(SendingSteps step, bool isStream) => step.Supply = step.Supply with
     {
         PlannedFloor = isStream && step.Moment?.Positions is { Copy: null, HasHistory: true, Floor: { IsEmpty: false } floor } ? floor : null,
+        Lacked = step.Moment is { } moment ? new ReplicaState(moment.Positions).LacksAsSource : MissingCause.None,
     };
 
     /// <summary>Whether the stream was planned after the end of this node's only copy, which a busy node tells its sessions seconds later.</summary>
     public static bool FollowsOnlyCopy(SendingSteps step) =>
         !step.Supply.Sources.IsEmpty && step.Moment?.Positions is { Copy: null } positions && ReferenceEquals(positions.Floor, step.Supply.PlannedFloor);
+
+    /// <summary>A peer that waits for a complete source learns from the next handshake that this node has become one.</summary>
+    public static bool ClosesOnceComplete(SendingSteps step)
+    {
+        if (step.Supply.Lacked == MissingCause.None || step.State.Phase != SendingPhase.Streaming || !step.Dialect.AsksForItsCopies) return false;
+        if (step.Moment is not { } moment || !new ReplicaState(moment.Positions).Allows(ReplicaUse.Copy)) return false;
+        step.Close(SessionClose.Resume(Copied));
+        return true;
+    }
 
     /// <summary>Whether a request must wait, because another node is the better source for now.</summary>
     public static bool HoldsBack(SendingSteps step) => (IsIncomplete(step) && !IsOverdue(step)) || AwaitsFirstCopy(step);
@@ -89,7 +102,8 @@ internal static class OwnSupply
     private static bool IsIncomplete(SendingSteps step) =>
         step.Moment is { Positions: var positions } && (positions.Copy is not null || PeerMarks.RecoversOwn(positions, step.Context.Self)
             || (positions.Since is not null && SendingRequests.AsksForCopy(step.State))
-            || (positions.SetBackAt is not null && positions.PeerIncarnations.ContainsValue(Incarnations.Void)));
+            || (positions is { SetBackAt: not null, Missing: null or { Merged.IsEmpty: true } }
+                && positions.PeerIncarnations.ContainsValue(Incarnations.Void)));
 
     /// <summary>
     /// Whether a waiting peer is served although this node's own copy runs. A stream is not, but a copy is, because this node's copy may be waiting for that

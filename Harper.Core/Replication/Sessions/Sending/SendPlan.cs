@@ -75,6 +75,9 @@ public sealed record SendPlan(
 public sealed record CopyPlan(
     CopyPlace Start, ImmutableDictionary<NodeName, double> Vector, double StartPosition, SendPlan Then, double KeepAfter)
 {
+    /// <summary>Why this node lacked rows when the vector was fixed.</summary>
+    internal Positions.MissingCause Lacks { get; init; }
+
     /// <summary>
     /// Of the tables that are streamed afterwards, only these are copied, because the peer follows the others already (rule 20). Null: all are copied.
     /// </summary>

@@ -95,7 +95,7 @@ internal static class SendingTurns
     public static void OnTick(SendingSteps step)
     {
         SendingConfirmations.Store(step);
-        if (step.Dialect.ClosesOutdated(step)) return;
+        if (step.Dialect.ClosesOutdated(step) || OwnSupply.ClosesOnceComplete(step)) return;
         step.Dialect.OnTick(step);
         if (step.State.Phase == SendingPhase.Confirming && step.Now - step.State.WaitingSince > ConfirmWithinMs) step.Dialect.EndConfirming(step);
         if (step.State.Phase == SendingPhase.Waiting && !OwnSupply.HoldsBack(step)) Serve(step);
@@ -137,7 +137,7 @@ internal static class SendingTurns
                 var isTaken = answers is not null || !step.Dialect.AsksForItsCopies;
                 if (isTaken && !before.Includes(offered)) GivenTables.Give(step, (copy.Plan.StartPosition, offered));
                 step.Dialect.OnCopy(step, request, copy.Plan, offered);
-                step.Add(new SendingEffect.Copy(copy.Plan with { Answers = answers }));
+                step.Add(new SendingEffect.Copy(copy.Plan with { Answers = answers, Lacks = step.Supply.Lacked }));
                 break;
         }
     }

@@ -108,7 +108,11 @@ public abstract record ControlFrame
     /// <summary>145: definitions of a database's tables.</summary>
     /// <param name="SetupRequestId">v5: the id of the request that this message answers. Empty: none.</param>
     public sealed record DbSchema(
-        ImmutableArray<AnnouncedTable> Tables, DatabaseName Database, ReadOnlyMemory<byte> SetupRequestId = default) : ControlFrame;
+        ImmutableArray<AnnouncedTable> Tables, DatabaseName Database, ReadOnlyMemory<byte> SetupRequestId = default) : ControlFrame
+    {
+        /// <summary>The tables have rows, so a node that creates them now is incomplete until it has copied those.</summary>
+        internal bool HasRows { get; init; }
+    }
 
     /// <summary>146, A to D: a piece of a blob's content.</summary>
     public sealed record BlobChunk(

@@ -12,7 +12,11 @@ namespace Harper.Core.Wire.Control;
 /// <param name="Head">The newest position of the announcer's log.</param>
 /// <param name="Through">The version up to which the announcer has the receiver's own changes; null when it has none (rule 16).</param>
 public sealed record PeerAnnouncement(
-    ImmutableArray<string> Capabilities, Guid NodeId, Guid Incarnation, double Head, double? Through = null);
+    ImmutableArray<string> Capabilities, Guid NodeId, Guid Incarnation, double Head, double? Through = null)
+{
+    /// <summary>The announcer's replica lacks rows, so a copy from it completes no other replica.</summary>
+    internal bool IsIncomplete { get; init; }
+}
 
 /// <summary>The fifth element of NODE_NAME, as v5 sends it.</summary>
 public sealed record V5Capabilities(bool SubscriptionSetupAck, double? SubscriptionSetupBudgetMs)
@@ -37,6 +41,9 @@ public sealed record CopySource(
     /// True when the copy brings only tables that are new to the receiver. The receiver's positions then stay those of its other tables (rule 20).
     /// </summary>
     public bool IsPartial => Only is not null;
+
+    /// <summary>Why the source lacks rows itself. Earlier releases do not say.</summary>
+    internal Positions.MissingCause Lacks { get; init; }
 
     /// <summary>The tables that a partial copy brings; null: all tables that the source may send.</summary>
     public TableFilter? Only { get; init; }

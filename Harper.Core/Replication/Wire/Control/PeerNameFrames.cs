@@ -45,7 +45,7 @@ internal static class PeerNameFrames
 
     private static void Write(ControlWriter to, PeerAnnouncement ours)
     {
-        to.Map(ours.Through is null ? 4 : 5);
+        to.Map((ours.Through is null ? 4 : 5) + (ours.IsIncomplete ? 1 : 0));
         to.Text("capabilities");
         to.Array(ours.Capabilities.Length);
         foreach (var capability in ours.Capabilities) to.Text(capability);
@@ -53,6 +53,7 @@ internal static class PeerNameFrames
         to.Member("incarnation", ours.Incarnation.ToString());
         to.Member("head", ours.Head);
         if (ours.Through is { } through) to.Member("through", through);
+        if (ours.IsIncomplete) to.Member("incomplete", true);
     }
 
     private static V5Capabilities? ReadV5(ref ControlReader reader)
@@ -90,6 +91,7 @@ internal static class PeerNameFrames
         ImmutableArray<string> capabilities = [];
         var (node, incarnation, head) = (Guid.Empty, Guid.Empty, 0.0);
         double? through = null;
+        var isIncomplete = false;
         for (var count = reader.MapHeader("the announcement"); count > 0; count--)
         {
             var member = reader.MapKey();
@@ -101,9 +103,10 @@ internal static class PeerNameFrames
                 case "incarnation": incarnation = Id(ref reader, member); break;
                 case "head": head = reader.Time(member); break;
                 case "through": through = reader.Time(member); break;
+                case "incomplete": isIncomplete = reader.Boolean(member); break;
                 default: reader.Skip(); break;
             }
         }
-        return new PeerAnnouncement(capabilities, node, incarnation, head, through);
+        return new PeerAnnouncement(capabilities, node, incarnation, head, through) { IsIncomplete = isIncomplete };
     }
 }

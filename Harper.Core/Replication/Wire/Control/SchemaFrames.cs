@@ -40,7 +40,10 @@ internal static class SchemaFrames
         Require(ref reader, ref left, "the tables");
         var tables = Tables(ref reader);
         var database = new DatabaseName(Text(ref reader, ref left, "the database name"));
-        return new DbSchema(tables, database, Opaque(ref reader, ref left));
+        var schema = new DbSchema(tables, database, Opaque(ref reader, ref left));
+        if (left == 0 || reader.Next != ControlToken.Boolean) return schema;
+        left--;
+        return schema with { HasRows = reader.Boolean("whether the tables have rows") };
     }
 
     public static ImmutableArray<AnnouncedTable> Tables(ref ControlReader reader)
@@ -72,10 +75,12 @@ internal static class SchemaFrames
 
     public static void Write(ControlWriter to, DbSchema frame)
     {
-        to.Message(ControlCommand.DbSchema, frame.SetupRequestId.IsEmpty ? 2 : 3);
+        to.Message(ControlCommand.DbSchema, frame.HasRows ? 4 : frame.SetupRequestId.IsEmpty ? 2 : 3);
         Write(to, frame.Tables);
         to.Text(frame.Database.Value);
         if (!frame.SetupRequestId.IsEmpty) to.Raw(frame.SetupRequestId.Span);
+        else if (frame.HasRows) to.Undefined();
+        if (frame.HasRows) to.Boolean(true);
     }
 
     public static void Write(ControlWriter to, ImmutableArray<AnnouncedTable> tables)

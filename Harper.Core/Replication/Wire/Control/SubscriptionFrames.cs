@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Snapshots;
 using static Harper.Core.Wire.Control.ControlFrame;
 using static Harper.Core.Wire.Control.ControlFrameReader;
@@ -84,12 +85,14 @@ internal static class SubscriptionFrames
         to.Number(frame.StartTime);
         to.Integer(frame.OrderVersion);
         if (frame.Source is null) return;
-        to.Map(3 + (frame.Source.Records is null ? 0 : 1) + (frame.Source.IsPartial ? 2 : 0) + (frame.Source.Answers is null ? 0 : 1));
+        var lacksRows = frame.Source.Lacks != MissingCause.None;
+        to.Map((lacksRows ? 4 : 3) + (frame.Source.Records is null ? 0 : 1) + (frame.Source.IsPartial ? 2 : 0) + (frame.Source.Answers is null ? 0 : 1));
         to.Text("vector");
         ControlFrameWriter.Vector(to, frame.Source.Vector);
         to.Text("floor");
         ControlFrameWriter.Vector(to, frame.Source.Floor);
         to.Member("incarnation", frame.Source.Incarnation.ToString());
+        if (lacksRows) to.Member("lacks", (int)frame.Source.Lacks);
         if (frame.Source.Records is { } records) to.Member("records", (double)records);
         if (frame.Source.Only is { } only)
         {
@@ -192,6 +195,7 @@ internal static class SubscriptionFrames
     {
         var (vector, floor) = (ImmutableDictionary<NodeName, double>.Empty, ImmutableDictionary<NodeName, double>.Empty);
         var incarnation = Guid.Empty;
+        var lacks = MissingCause.None;
         long? records = null;
         TableFilter? only = null;
         int? answers = null;
@@ -204,6 +208,7 @@ internal static class SubscriptionFrames
                 case "vector": vector = Vector(ref reader, member); break;
                 case "floor": floor = Vector(ref reader, member); break;
                 case "incarnation": incarnation = PeerNameFrames.Id(ref reader, member); break;
+                case "lacks": lacks = (MissingCause)Math.Min(reader.Integer(member, 0), (int)MissingCause.Repair); break;
                 case "records": records = (long)Math.Clamp(reader.Number(member), 0, 1e15); break;
                 // This source does not name the tables of its partial copy, so none counts as copied for sure.
                 case "partial": only ??= reader.Boolean(member) ? TableFilter.None : null; break;
@@ -212,7 +217,7 @@ internal static class SubscriptionFrames
                 default: reader.Skip(); break;
             }
         }
-        return new CopySource(vector, floor, incarnation, records) { Only = only, Answers = answers };
+        return new CopySource(vector, floor, incarnation, records) { Only = only, Lacks = lacks, Answers = answers };
     }
 
     private static void Write(ControlWriter to, SubscriptionEntry entry)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Agreement;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -40,7 +41,7 @@ internal sealed class DraftResolution
     {
         var positions = group.Positions;
         var through = positions.Through.GetValueOrDefault(draft.Basis.Origin);
-        if (!InFlightChanges.Continue(draft, through) || positions.IsFirstCopyRunning)
+        if (!InFlightChanges.Continue(draft, through) || !new ReplicaState(positions).Allows(ReplicaUse.Lead))
             return new CommitResult.Rejected(CommitRejection.Gap, "its database is not where the last decision left it");
         var (savepoint, now) = (group.Save(), group.Now);
         (group.Now, group.Constraints) = (draft.Time, null);

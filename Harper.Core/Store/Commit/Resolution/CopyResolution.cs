@@ -19,6 +19,7 @@ internal static class CopyResolution
     {
         if (TableRenames.RefuseOutdated(group, request.Cursor) is { } outdated) return outdated;
         request = KeptProperties.TakeFrom(group, request);
+        NoteMissingRows(group, request);
         CopySweep.Run(group, request);
 
         // The copy before this one was cut, and may have had another source.
@@ -31,6 +32,21 @@ internal static class CopyResolution
         var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
         return new CommitResult.Applied(changed > 0);
+    }
+
+    /// <summary>The system database is never held back, because a node needs it to find its sources.</summary>
+    private static void NoteMissingRows(CommitGroup group, CommitRequest.CopyChunk request)
+    {
+        if (group.State.Name.IsSystem) return;
+        if (request.SourceFloor is { } floor)
+        {
+            var tables = group.State.Tables.Values.Select(table => (table.Definition, table.Rows));
+            group.Positions = ReplicaTransitions.OnCopyStart(group.Positions, request.Cursor, floor, tables);
+        }
+        else if (!request.Changes.IsEmpty && group.Positions.FilterOfEdge(request.Cursor.Source) is null)
+        {
+            group.Positions = ReplicaTransitions.OnRowsElsewhere(group.Positions);
+        }
     }
 
     /// <summary>The source may have read rows just before it dropped their table. They must not enter the next table of that name (rule 20).</summary>
@@ -301,7 +317,7 @@ internal static class CopyResolution
         // A copy without a start time also brings what an earlier one left out.
         group.Positions = positions with { Since = cursor.Since, Taken = PositionResolution.Restricted(positions.Taken, cursor.Source, cursor.Filter) };
         if (isOriginal) OriginalCopies.PassTo(group, cursor.Source, cursor.StartPosition);
-        else if (positions.RowFilters.GetValueOrDefault(cursor.Source)?.Edge != cursor.Source) group.Positions = SetBack.Healed(group.Positions);
+        group.Positions = ReplicaTransitions.OnCopyEnd(group.Positions, cursor, group.State.Tables.Values.Select(table => table.Definition));
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         return new CommitResult.Applied(true);
     }
@@ -315,6 +331,7 @@ internal static class CopyResolution
         var positions = group.Positions with { Copy = null, Taken = PositionResolution.Restricted(group.Positions.Taken, cursor.Source, cursor.Filter) };
         foreach (var (origin, version) in cursor.Vector) positions = Covering(group, positions, cursor, origin, version);
         group.Positions = positions with { Rest = request.Rest is { } rest && !rest.IsReachedBy(positions.Through, group.State.Self) ? rest : null };
+        group.Positions = ReplicaTransitions.OnCopyEnd(group.Positions, cursor, []);
         return new CommitResult.Applied(true);
     }
 

@@ -34,6 +34,7 @@ internal static class LocalResolution
         var done = ImmutableArray.CreateBuilder<bool>(request.Writes.Length);
         var changes = new TransactionChanges(group, transaction);
         var ruled = request.Rights is null ? null : new RuledWrites(group, request);
+        var incomplete = draft is null && group.Positions.Missing is not null ? new IncompleteWrites(group, request) : null;
         CommitResult.Rejected? skipped = null;
         ConstrainedWrites? constrained = null;
         foreach (ref readonly var write in request.Writes.AsSpan())
@@ -55,6 +56,10 @@ internal static class LocalResolution
                 table.KeyMarks.Note(write.Key);
             }
 
+            var existsElsewhere = false;
+            if (incomplete is not null && changes.Of(row) is null or { Kind: ChangeKind.Patch }
+                && incomplete.Admit(done.Count, row, exists, out existsElsewhere) is { } undetermined)
+                return undetermined;
             var isHidden = false;
             var forbidden = ruled?.RefuseBefore(write, row, out isHidden);
             if (forbidden is not null && !isHidden) return forbidden;
@@ -65,7 +70,7 @@ internal static class LocalResolution
             // A hidden row is not there for its caller, but its key is taken.
             if (isHidden) exists = write.Mode == WriteMode.Insert;
             if (!exists && write.Condition is { Device.NeedsRecord: true }) return DeviceChanges.Missing(write);
-            var kind = Kind(write.Mode, exists || (routed?.IsBlind(write) == true && changes.Exists(row) is null));
+            var kind = Kind(write.Mode, exists || existsElsewhere || (routed?.IsBlind(write) == true && changes.Exists(row) is null));
             if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists })
                 return ConstrainedWrites.RefuseTaken(group, table.Definition, write);
             if (kind is null && skipped is null && request.Steps is { } steps && !steps.MaySkip(done.Count))
@@ -128,7 +133,7 @@ internal static class LocalResolution
         changes.KeepMessages(stamp);
         group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), request.User, logged);
         group.Positions = group.Positions with { Through = group.Positions.Through.SetItem(stamp.Origin, stamp.Version), HasHistory = true };
-        var written = new CommitResult.Written(stamp, done.MoveToImmutable(), added);
+        var written = new CommitResult.Written(stamp, done.MoveToImmutable(), added) { Unchecked = incomplete?.Unchecked };
         return routed?.Finish(written, changes, logged) ?? written;
     }
 

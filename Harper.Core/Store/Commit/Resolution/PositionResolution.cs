@@ -182,7 +182,12 @@ internal static class PositionResolution
             PositionUpdate.DropCursor drop => positions with { Cursors = positions.Cursors.Remove(drop.Issuer) },
             PositionUpdate.CaughtUp caught => positions.Rest is { } rest && rest.Source == caught.Source && rest.Head <= caught.Head
                 ? positions with { Rest = null } : positions,
-            PositionUpdate.Restored => SetBack.Restored(positions),
+            PositionUpdate.Restored when group.State.Name.IsSystem || positions.PeerIncarnations.IsEmpty => SetBack.Restored(positions),
+            PositionUpdate.Restored => ReplicaTransitions.Mark(SetBack.Restored(positions), MissingCause.Restore),
+            PositionUpdate.RowsElsewhere => ReplicaTransitions.OnRowsElsewhere(positions),
+            PositionUpdate.RowsLost => ReplicaTransitions.Mark(positions, MissingCause.Repair),
+            PositionUpdate.AcceptRows(null) => ReplicaTransitions.Accept(positions, isByOperator: true),
+            PositionUpdate.AcceptRows(var seen) => seen == positions.Missing ? ReplicaTransitions.Accept(positions, isByOperator: false) : positions,
             PositionUpdate.MarkHistory => positions with { HasHistory = true },
             _ => throw new ArgumentOutOfRangeException(nameof(update), update, "no such position update"),
         };

@@ -41,12 +41,15 @@ internal sealed class LocalTopicSource(MqttBroker broker, IDatabaseHandle databa
         return new((record.Version, PacketCodec.Load(view.ReadProperties(definition, record).Span)));
     }
 
-    public override Task<byte[]?> ReadPageAsync(TopicSpace space, TopicTable topics, TopicFilter filter, byte[]? after, List<RetainedRecord> found) =>
-        Task.FromResult(Scan(space, topics, filter, after, found));
+    public override async Task<byte[]?> ReadPageAsync(TopicSpace space, TopicTable topics, TopicFilter filter, byte[]? after, List<RetainedRecord> found)
+    {
+        await Broker.Data.CurrentReads.AwaitReplicasAsync([(topics.Database, topics.Name)], default).ConfigureAwait(false);
+        return Scan(space, topics, filter, after, found);
+    }
 
     private byte[]? Scan(TopicSpace space, TopicTable table, TopicFilter filter, byte[]? after, List<RetainedRecord> found)
     {
-        using var view = Database.OpenView();
+        using var view = Database.OpenClientView();
         if (view.Catalog.Find(table.Name) is not { } definition) return null;
         var bytes = 0L;
         Func<string, bool> wants = topic => filter.Matches(topic);

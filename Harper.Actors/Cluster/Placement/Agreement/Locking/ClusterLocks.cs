@@ -6,6 +6,7 @@ using Harper.Actors.Membership;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 
 namespace Harper.Actors.Agreement;
 
@@ -56,7 +57,7 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
         if (databases.Find(name) is not { } database) return false;
         foreach (var drop in index.Drops)
             if (drop.IsDueIn(database.Engine.Catalog)) return false;
-        return database.VersionOf(index.Last.Origin) >= index.Last.Version;
+        return database.VersionOf(index.Last.Origin) >= index.Last.Version && database.Replica().Allows(ReplicaUse.ReadCurrent);
     }
 
     /// <exception cref="OperationError">One of <see cref="LockRefusals"/>, or 503.</exception>
@@ -106,6 +107,7 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
         if (await database.EndTablesAsync(answer.Drops).ConfigureAwait(false) is not null
             || !await database.WaitForVersionAsync(answer.Last, ArrivalDeadline, cancellation).ConfigureAwait(false))
             throw Behind();
+        await database.RequireReplicaAsync(ReplicaUse.ReadCurrent, ArrivalDeadline, cancellation).ConfigureAwait(false);
 
         OperationError Behind() =>
             new OperationError(503, $"This node has not received all that the cluster has decided for database '{name}': try again, or ask another node")

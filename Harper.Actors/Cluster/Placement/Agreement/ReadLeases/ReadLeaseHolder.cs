@@ -4,6 +4,7 @@ using Harper.Core.Agreement;
 using Harper.Core.Consensus;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
 
@@ -43,7 +44,7 @@ internal sealed class ReadLeaseHolder(DatabaseName name, AgreedDatabases all, Fu
 
         // On an edge, or with narrowed directions, a version may have arrived without the rows.
         var positions = database.Engine.Positions;
-        if (positions.Copy is not null || AgreedFlows.SentUnevenly(all.View.Current, database) is not null) return false;
+        if (!new ReplicaState(positions).Allows(ReplicaUse.ReadCurrent) || AgreedFlows.SentUnevenly(all.View.Current, database) is not null) return false;
         return needs.Version <= 0 || (positions.Through.GetValueOrDefault(needs.Origin) >= needs.Version && positions.CoveredOf(needs.Origin).Allows(table));
     }
 

@@ -43,7 +43,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var (positions, catalog) = (_database.Engine.Positions, _database.Engine.Catalog);
         var copied = RoutedShare.Copied(plan.Filter, catalog);
         var rows = _database.Engine.Statistics.Rows.Where(table => LocalTables.MayPass(catalog, table.Key, copied)).Sum(table => table.Value);
-        return new CopySource(plan.Vector, positions.Floor, positions.Incarnation, rows) { Only = plan.Only, Answers = plan.Answers };
+        return new CopySource(plan.Vector, positions.Floor, positions.Incarnation, rows) { Only = plan.Only, Lacks = plan.Lacks, Answers = plan.Answers };
     }
 
     /// <summary>The transactions that were set aside here go first, with the contents of their blobs (rule 24).</summary>

@@ -47,6 +47,7 @@ internal static class OurRequests
         NodeName self, NodeName peer, PeerAnnouncement theirs, ReplicationPositions positions, TableFilter filter, TableFilter? widenedFrom)
     {
         if (!positions.HasHistory || positions.Since is not null || positions.Copy is { IsPartial: false }) return null;
+        if (ReplicaTransitions.NeedsCopyFrom(positions, peer, filter, hasRecovered: !theirs.IsIncomplete)) return null;
         if (PeerMarks.RecoversOwn(positions, self) || !positions.PeerIncarnations.TryGetValue(peer, out var known) || known != theirs.Incarnation) return null;
 
         // A source that offered more tables goes on doing so until it hears that they were taken.

@@ -40,7 +40,10 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
     public override bool MayAskTurn(ReceivingState state) => !IsAbsentThere(state);
 
     public override bool NeedsCopy(ReceivingSteps step) =>
-        OurRequests.NeedsCopy(step.Context.Self, step.Context.Peer, step.State.Theirs!, step.Moment.Positions, step.Context.Filter, step.Context.StartTime);
+        OurRequests.NeedsCopy(step.Context.Self, step.Context.Peer, step.State.Theirs!, step.Moment.Positions, step.Context.Filter, step.Context.StartTime)
+        || ReplicaTransitions.NeedsCopyFrom(
+            step.Moment.Positions, step.Context.Peer, step.Context.Filter,
+            hasRecovered: step.State.Theirs is { IsIncomplete: false, Head: > 0 } && step.Copying.Completed == 0);
 
     public override PlannedRequest PlanRequest(ReceivingSteps step, bool copy, double? from)
     {
@@ -50,6 +53,9 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
 
         // Each hub must have given an edge all its rows itself (rule 49).
         if (context.Rows is not null && resumed?.Source != context.Peer) resumed = null;
+
+        // A complete source must also send the part that an incomplete one has sent.
+        if (resumed is { SourceLacks: not MissingCause.None } && (resumed.Source != context.Peer || !theirs.IsIncomplete)) resumed = null;
         if (resumed is not null && TableRenames.MustRestart(resumed, positions, step.Moment.Catalog.Tables.Values)) resumed = null;
         var only = mayTakeLess && resumed is null && (wish.WidenedFrom is not null || !wish.IsWanted)
             ? OurRequests.OnlyAdded(context.Self, context.Peer, theirs, positions, context.Filter, wish.WidenedFrom) : null;

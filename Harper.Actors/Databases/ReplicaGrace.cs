@@ -1,0 +1,36 @@
+using System.Collections.Concurrent;
+using Harper.Core.Identity;
+using Harper.Core.Positions;
+
+namespace Harper.Actors.Databases;
+
+/// <summary>
+/// Lets requests wait during the first seconds in which a replica is incomplete, which is enough to copy a new or small database. Later requests fail at once,
+/// so that their clients turn to another node. Safe for any thread.
+/// </summary>
+internal sealed class ReplicaGrace
+{
+    private const long PeriodMs = 5000;
+
+    private readonly ConcurrentDictionary<IDatabaseHandle, long> _ends = new();
+    private long _lastEnd;
+
+    public bool IsRunning => Environment.TickCount64 < Volatile.Read(ref _lastEnd);
+
+    public void Begin(IDatabaseHandle database)
+    {
+        var now = Environment.TickCount64;
+        foreach (var ended in _ends.Where(each => each.Value <= now)) _ends.TryRemove(ended);
+        Volatile.Write(ref _lastEnd, _ends[database] = now + PeriodMs);
+    }
+
+    public async ValueTask WaitAsync(Func<DatabaseName, bool> isNeeded, CancellationToken cancellation)
+    {
+        foreach (var (database, end) in _ends)
+        {
+            if (!isNeeded(database.Name)) continue;
+            var left = TimeSpan.FromMilliseconds(end - Environment.TickCount64);
+            await database.WaitUntilAsync(() => database.Replica().Allows(ReplicaUse.Read), left, cancellation).ConfigureAwait(false);
+        }
+    }
+}

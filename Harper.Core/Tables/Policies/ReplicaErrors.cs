@@ -1,0 +1,38 @@
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+
+namespace Harper.Core.Positions;
+
+/// <summary>What clients and operators are told about an incomplete replica.</summary>
+internal static class ReplicaErrors
+{
+    private const string Incomplete = "is incomplete on this node";
+
+    /// <summary>Scripts and peers pass on only the text of an error.</summary>
+    public static bool IsIn(string message) => message.Contains(Incomplete, StringComparison.Ordinal);
+
+    public static OperationError Unavailable(DatabaseName database, ReplicationPositions positions) =>
+        new OperationError(503, Describe(database, positions)) { RetryAfterSeconds = 1, QuotesNoRecord = true }.Unwritten();
+
+    public static string Describe(DatabaseName database, ReplicationPositions positions)
+    {
+        var cause = positions.Missing?.Cause switch
+        {
+            MissingCause.Repair => "lost rows to damaged files and has not yet copied them from a complete replica",
+            MissingCause.Restore => "was restored from a backup and has not yet caught up with a complete replica",
+            _ => "is still copying it",
+        };
+        var lastResort = positions is { Missing: not null, Copy: null } ? ". If no complete replica will return, run accept_data_loss" : "";
+        return $"Database '{database}' {Incomplete}, which {cause}: try again, or use another node{lastResort}";
+    }
+
+    public static IEnumerable<string> Alarms(DatabaseName database, ReplicationPositions positions)
+    {
+        // An ordinary join is no fault, and the status lists its copy.
+        if (positions.Missing is { Cause: MissingCause.Repair or MissingCause.Restore } or { Merged.IsEmpty: false })
+            yield return Describe(database, positions);
+        if (!positions.MayHaveLostRows) yield break;
+        yield return $"Database '{database}' may have lost rows, because its repair found no complete replica. "
+            + "Compare it with a backup, and run accept_data_loss to clear this alarm";
+    }
+}

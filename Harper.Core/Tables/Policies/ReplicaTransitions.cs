@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Positions;
+
+/// <summary>Decides when a replica becomes incomplete, and when it is complete again (ADR 60).</summary>
+internal static class ReplicaTransitions
+{
+    /// <summary>A milder cause never replaces a more serious one.</summary>
+    public static ReplicationPositions Mark(ReplicationPositions positions, MissingCause cause, TableFilter? tables = null)
+    {
+        var known = positions.Missing;
+        if (known?.Cause > cause || tables is { IsNone: true }) return positions;
+        tables ??= TableFilter.All;
+        var missing = known?.Cause == cause ? known with { Tables = known.Tables.Or(tables) } : new MissingRows(cause, tables, positions.Head);
+        return positions with { Missing = missing };
+    }
+
+    /// <summary>A peer has rows of the database, which matters if this node has never had any.</summary>
+    public static ReplicationPositions OnRowsElsewhere(ReplicationPositions positions) =>
+        positions is { HasHistory: false, Through.IsEmpty: true, Missing: null } ? Mark(positions, MissingCause.Join) : positions;
+
+    /// <param name="sourceFloor">The versions up to which the source's log is incomplete.</param>
+    /// <param name="tables">This node's tables, with their numbers of rows.</param>
+    public static ReplicationPositions OnCopyStart(
+        ReplicationPositions positions, CopyCursor copy, ImmutableDictionary<NodeName, double> sourceFloor,
+        IEnumerable<(TableDefinition Definition, long Rows)> tables)
+    {
+        var hasNewOrigin = copy.Vector.Keys.Any(origin => !positions.Through.ContainsKey(origin));
+        if (hasNewOrigin && !copy.IsPartial && positions is { Through.IsEmpty: true, Cursors.IsEmpty: true }) return Mark(positions, MissingCause.Join);
+
+        // The vector shows what a strongly consistent table lacks. Any other table that has rows here stays readable.
+        var established = tables.Where(table => table.Rows > 0 || table.Definition.IsAgreed).Select(table => table.Definition.Name);
+        var notTaken = copy.Copied.Without(positions.Taken.GetValueOrDefault(copy.Source, TableFilter.All));
+        var added = hasNewOrigin && !positions.HasHistory ? copy.Copied : notTaken;
+        var filtered = TableFilter.Only(positions.GivenWhole.Values.SelectMany(ofNode => ofNode.Keys));
+        var unreadable = added.Without(TableFilter.Only(established)).Or(notTaken.And(filtered));
+        if (!unreadable.IsNone) return Mark(positions, MissingCause.AddedTables, unreadable);
+
+        var isBehind = sourceFloor.Any(floor => !AgreedOrigin.Is(floor.Key)
+            && Math.Min(floor.Value, copy.Vector.GetValueOrDefault(floor.Key)) > positions.Through.GetValueOrDefault(floor.Key));
+        return Mark(positions, MissingCause.Behind, isBehind ? copy.Copied : notTaken);
+    }
+
+    /// <param name="tables">This node's tables.</param>
+    public static ReplicationPositions OnCopyEnd(ReplicationPositions positions, CopyCursor copy, IEnumerable<TableDefinition> tables)
+    {
+        var isFromEdge = positions.FilterOfEdge(copy.Source) is not null;
+        var isFromHarper = copy.SourceIncarnation == Incarnations.OfOriginal;
+        var healed = isFromEdge || isFromHarper || copy.IsPartial ? positions : SetBack.Healed(positions);
+        if (positions.Missing is not { Cause: >= MissingCause.Restore } missing) return healed with { Missing = null };
+        if (copy.IsPartial) return positions;
+
+        missing = missing with { Merged = missing.Merged.Add(copy.Source) };
+        if (copy.SourceLacks == MissingCause.Repair) missing = missing with { Cause = MissingCause.Repair };
+
+        // A newcomer that has not heard of any rows yet takes itself for complete.
+        var isFromNewcomer = !isFromHarper && copy.Vector.IsEmpty && missing.Cause != MissingCause.Join;
+        if (isFromEdge || isFromNewcomer || copy.SourceLacks != MissingCause.None) return positions with { Missing = missing };
+
+        var replicated = TableFilter.Only(tables.Where(table => table.Replicate != false).Select(table => table.Name));
+        var left = missing.Cause == MissingCause.Join ? TableFilter.None : missing.Tables.And(replicated).Without(copy.Filter);
+        return healed with { Missing = left.IsNone ? null : missing with { Tables = left } };
+    }
+
+    /// <summary>Whether a copy from this peer can bring missing rows.</summary>
+    /// <param name="hasRecovered">The peer says that it is complete, and has sent no copy since it said so.</param>
+    public static bool NeedsCopyFrom(ReplicationPositions positions, NodeName peer, TableFilter received, bool hasRecovered)
+    {
+        if (positions.Missing is not { Cause: >= MissingCause.Restore } missing || missing.Tables.And(received).IsNone) return false;
+        return !missing.Merged.Contains(peer) || (hasRecovered && positions.FilterOfEdge(peer) is null);
+    }
+
+    /// <summary>Whether the replica has all rows that still exist anywhere, so that waiting longer would never end.</summary>
+    /// <param name="sources">The peers from which it receives a missing table, whether they are up or down.</param>
+    /// <param name="isLeaf">Its hubs have further sources, so it waits until one of them is complete.</param>
+    public static bool HasExhaustedSources(ReplicationPositions positions, IReadOnlyCollection<NodeName> sources, bool isLeaf) =>
+        positions.Missing is { } missing
+        && (sources.Count == 0 || (!isLeaf && positions.Copy is null && sources.All(missing.Merged.Contains)));
+
+    /// <summary>Makes the replica complete with the rows that it has.</summary>
+    public static ReplicationPositions Accept(ReplicationPositions positions, bool isByOperator)
+    {
+        var mayHaveLost = !isByOperator && (positions.MayHaveLostRows || positions.Missing?.Cause == MissingCause.Repair);
+
+        // After an operator's decision a peer may still return, and its copy must remove what was deleted meanwhile.
+        if (!isByOperator && positions.Missing is { Merged.IsEmpty: false }) positions = SetBack.Healed(positions);
+        return positions with { Missing = null, MayHaveLostRows = mayHaveLost };
+    }
+}
