@@ -122,6 +122,36 @@ public sealed class IsolationSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
+    public async Task A_write_should_not_check_older_rows_against_a_new_constraint()
+    {
+        using PgProbe probe = await LogInAsync(voters.Nodes[1].Address), other = await LogInAsync(voters.Nodes[1].Address);
+        await RunAsync(other, "CREATE TABLE grown (id int PRIMARY KEY, n int, s serial); INSERT INTO grown SELECT generate_series(1, 1100)");
+        await RunAsync(other, "SELECT pg_advisory_lock(2)");
+
+        // The statement has guessed a value of the sequence when it waits, and so has to run again after the DDL.
+        var upsert = probe.AskAsync("""
+            INSERT INTO grown SELECT g FROM generate_series(1, 2) g WHERE pg_advisory_xact_lock(g)::text = ''
+            ON CONFLICT (id) DO UPDATE SET n = 1
+            """);
+        await Wait.UntilAsync(() => upsert.IsCompleted || voters.LockWaiters > 0, "the statement waits");
+        await RunAsync(other, "SELECT nextval('grown_s_seq'); ALTER TABLE grown ADD a int NOT NULL DEFAULT 7");
+        await RunAsync(other, "SELECT pg_advisory_unlock(2)");
+        Assert.Equal("INSERT 0 2; ready I", await upsert);
+
+        (string Ddl, string Write)[] cases =
+        [
+            ("ALTER TABLE grown ADD b int NOT NULL DEFAULT 7", "INSERT INTO grown VALUES (3) ON CONFLICT (id) DO UPDATE SET a = 1"),
+            ("UPDATE grown SET n = 0; COMMIT; ALTER TABLE grown ALTER n SET NOT NULL", "UPDATE grown SET a = 1 WHERE id = 3"),
+        ];
+        foreach (var (ddl, write) in cases)
+        {
+            await RunAsync(probe, "ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE job");
+            await RunAsync(other, ddl);
+            Assert.Equal("error 40001; ready E", await probe.AskAsync(write));
+        }
+    }
+
+    [Fact]
     public async Task Exists_should_not_evaluate_its_select_list()
     {
         using var probe = await CreateAsync();

@@ -28,6 +28,9 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
     private PgTable[] _otherTargets = [];
     private bool _isCurrent = true, _isByKey, _onlyInserts, _canRestart;
 
+    /// <inheritdoc cref="WriteDependencies.HasOtherConstraints"/>
+    private bool _hasOtherConstraints;
+
     /// <summary>The statement is its own transaction and takes no locks. The leader checks at the commit that they are free.</summary>
     public bool IsOptimistic { get; private set; }
 
@@ -116,6 +119,11 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
             await LockTablesAsync(TakeDeferred().Relations).ConfigureAwait(false);
             throw new RestartException(RestartReason.StaleRead);
         }
+        catch (OperationError error) when (_hasOtherConstraints && statement is PgStatement.Change or PgStatement.Insert { Conflict: not null }
+            && error.Sql is { State: Breaches.NotNull or Breaches.FailedCheck })
+        {
+            throw PgIsolation.ConcurrentUpdate();
+        }
         catch (OperationError error) when (!IsCurrent && MayComeOfOldData(error))
         {
             await BecomeCurrentAsync().ConfigureAwait(false);
@@ -136,7 +144,9 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         session.Routines.RefuseDefinerWrite(plan.Table);
         _dependencies?.Dispose();
         var table = plan.Table.Definition;
-        return _dependencies = table.IsAgreed ? new WriteDependencies(plan.Table.Database, context, table.Declaration is not null, plan.Schema) : null;
+        _dependencies = table.IsAgreed ? new WriteDependencies(plan.Table.Database, context, table.Declaration is not null, plan.Schema) : null;
+        _hasOtherConstraints = _dependencies?.HasOtherConstraints(table) == true;
+        return _hasOtherConstraints && _transaction.Isolation is null ? throw new RestartException(RestartReason.StaleRead) : _dependencies;
     }
 
     /// <summary>

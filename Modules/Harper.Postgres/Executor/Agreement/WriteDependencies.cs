@@ -59,6 +59,16 @@ internal sealed class WriteDependencies : IDisposable
         Locks.Lookups.Add(RowSearch.Of(table, key.Lookup, values));
     }
 
+    /// <summary>Whether DDL lies between the statement's plan and its snapshot, whose rows may then violate the plan's constraints.</summary>
+    public bool HasOtherConstraints(TableDefinition table)
+    {
+        if (table.Declaration is not { } planned || Snapshot.Table(table.Name.Value)?.Declaration is not { } read) return false;
+        return !ReferenceEquals(planned, read) && _context.Pending.Schema is null && !Of(planned).SequenceEqual(Of(read));
+
+        static IEnumerable<string> Of(TableDeclaration declared) => declared.Columns.Where(column => column.IsRequired)
+            .Select(column => column.Name).Concat(declared.Checks.Select(check => check.Condition.Text));
+    }
+
     /// <summary>Whether the run could have another outcome now.</summary>
     public bool IsOutdated(CancellationToken cancellation)
     {
