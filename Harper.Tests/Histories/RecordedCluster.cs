@@ -15,7 +15,7 @@ public sealed class RecordedCluster : IAsyncLifetime
         type Ordinary @table @export { id: ID @primaryKey value: String }
         """;
 
-    internal LinkedNodes<HostProcess> Nodes { get; } = new((address, settings) => new HostProcess(address, settings));
+    internal LinkedNodes<HostProcess> Nodes { get; } = new((address, settings) => new HostProcess(address, [("POSTGRES_PORT", "5432"), .. settings]));
 
     /// <summary>The nodes that clients use.</summary>
     internal ImmutableList<HostProcess> Members { get; set; } = [];
