@@ -1,3 +1,5 @@
+using Harper.Actors.Postgres;
+using Harper.Core.Identity;
 using Harper.Tests.Components;
 using Harper.Tests.Support;
 using Xunit;
@@ -92,6 +94,30 @@ public sealed class IsolationSpecs(Voters voters) : IClassFixture<Voters>
         await RunAsync(probe, "RELEASE b; SAVEPOINT c; ROLLBACK TO c");
         await RunAsync(other, "UPDATE parent SET balance = 5");
         await RunAsync(probe, "COMMIT");
+    }
+
+    [Fact]
+    public async Task A_reader_of_two_databases_should_fail_only_if_it_has_missed_an_earlier_commit()
+    {
+        using PgProbe probe = await CreateAsync(), other = await LogInAsync(voters.Nodes[1].Address);
+        await RunAsync(other, "CREATE DATABASE second");
+        await RunAsync(other, "CREATE TABLE second.t (n int)");
+        var (databases, second) = (voters.Nodes[1].Databases.All, new DatabaseName("second"));
+
+        // A snapshot between these bounds can have the second commit without the first.
+        var bounds = new SnapshotBounds(databases);
+        await RunAsync(other, "UPDATE parent SET balance = 2");
+        await RunAsync(other, "INSERT INTO second.t VALUES (1)");
+        bounds.Close();
+        Assert.True(bounds.MayLackEarlierCommit(DatabaseName.Data, [second]));
+
+        await Wait.UntilAsync(async () =>
+        {
+            await probe.AskAsync("BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE parent; TABLE second.t");
+            await RunAsync(other, "UPDATE parent SET balance = balance + 1");
+            await RunAsync(other, "INSERT INTO second.t VALUES (2)");
+            return await probe.AskAsync("COMMIT") == "COMMIT; ready I";
+        }, "a reader commits beside later writes");
     }
 
     [Fact]

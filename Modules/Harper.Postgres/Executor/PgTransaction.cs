@@ -162,7 +162,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public void NoteQuery(HashSet<DatabaseName>? current)
     {
         if (HasQueried) return;
-        (Isolation, HasQueried) = (NeedsSnapshot ? new PgIsolation(parts, this, current!) : null, true);
+        (Isolation, HasQueried) = (NeedsSnapshot ? PgIsolation.Begin(parts, this, current!) : null, true);
         if (Isolation is not null) _repeated = null;
     }
 
@@ -283,6 +283,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
             if (Pending.HasChanges) await Large.PrepareCommitAsync(caller).ConfigureAwait(false);
             if ((channels = PendingNotifications.Channels) is not null) await Notifications!.PrepareListeningAsync(channels).ConfigureAwait(false);
             if (Pending.HasChanges || !PendingNotifications.Outgoing.IsEmpty) await CommitChangesAsync(caller).ConfigureAwait(false);
+            else if (Isolation is { } isolation) await isolation.ValidateReadOnlyAsync(caller).ConfigureAwait(false);
             committed = channels;
             _before = new State(Pending.AfterCommit(), _now.Lasting, _now.Lasting);
         }

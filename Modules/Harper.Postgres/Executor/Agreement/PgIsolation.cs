@@ -10,7 +10,8 @@ namespace Harper.Actors.Postgres;
 
 /// <summary>The moment that a transaction above READ COMMITTED reads, and for a serializable one what it has read (ADR 36).</summary>
 /// <param name="current">The databases of which the snapshot is known to have all earlier commits.</param>
-internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, HashSet<DatabaseName> current) : IDisposable
+/// <param name="bounds">Set if the transaction is serializable, and can read several databases.</param>
+internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, HashSet<DatabaseName> current, SnapshotBounds? bounds) : IDisposable
 {
     private readonly ReadSet _reads = new();
 
@@ -19,13 +20,22 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Hash
 
     public SharedSnapshot Snapshot { get; } = new(parts.Data.Databases.All.Where(database => !database.Name.IsSystem));
 
-    public bool IsSerializable { get; } = transaction.Settings[PgSettings.Isolation] == "serializable";
+    public bool IsSerializable { get; private init; }
 
     /// <summary>
     /// Collects what a write reads. Its locks protect that, until a rollback to a savepoint releases them and the commit has to validate it.
     /// Null if that cannot happen.
     /// </summary>
     public ReadSet? LockedReads => IsSerializable ? LockedReadsAt(transaction.SavepointDepth) : null;
+
+    public static PgIsolation Begin(PgParts parts, PgTransaction transaction, HashSet<DatabaseName> current)
+    {
+        var isSerializable = transaction.Settings[PgSettings.Isolation] == "serializable";
+        var bounds = isSerializable && current.Count > 1 ? new SnapshotBounds(parts.Data.Databases.All) : null;
+        var isolation = new PgIsolation(parts, transaction, current, bounds) { IsSerializable = isSerializable };
+        bounds?.Close();
+        return isolation;
+    }
 
     public static OperationError StaleSnapshot(PgTable table) => new OperationError(503,
         $"cannot read \"{table.Name}\" in a snapshot that was taken while this node could not catch up with the leader: "
@@ -118,6 +128,18 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Hash
         }
 
         foreach (var (database, table) in _reads.Tables.Keys) RefuseChangedReads(database, table, caller);
+    }
+
+    /// <summary>A transaction without writes counts as if it had run at its snapshot, if that is one moment in all databases that it has read.</summary>
+    public async Task ValidateReadOnlyAsync(Caller caller)
+    {
+        if (bounds is null || transaction.Settings.ReadsLocally) return;
+        var databases = _reads.Tables.Keys.Select(one => one.Database).Intersect(current).ToList();
+        if (databases.Count < 2) return;
+        await Task.WhenAll(databases.Select(name => transaction.Locks.CatchUpAsync(name, default))).ConfigureAwait(false);
+        var suspects = databases.FindAll(name => bounds.MayLackEarlierCommit(name, databases.Except([name])));
+        foreach (var (database, table) in _reads.Tables.Keys.Where(one => suspects.Contains(one.Database)))
+            RefuseChangedReads(database, table, caller);
     }
 
     public void Dispose() => Snapshot.Dispose();
