@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Harper.Actors.Agreement;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
@@ -33,6 +34,12 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
 
     /// <summary>A statement that can do without the leader waits no longer for it.</summary>
     private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
+
+    /// <summary>A database that is being copied must not delay every snapshot of the connections to other databases.</summary>
+    private static readonly TimeSpan LaggingPatience = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The databases whose last attempt to catch up for a snapshot failed, although another database succeeded.</summary>
+    private static readonly ConditionalWeakTable<IDatabaseHandle, object?> Lagging = [];
 
     private readonly ClusterLocks _cluster = parts.Data.Writes.Agreed!.Locks;
     private readonly LockHolder _holder = new(parts.Data.Writes.Agreed!.Locks);
@@ -179,11 +186,29 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <returns>The databases whose earlier commits this node has.</returns>
     public async Task<HashSet<DatabaseName>> TryCatchUpAllAsync(CancellationToken cancellation)
     {
-        var names = parts.Data.Databases.All.Where(one => !one.Name.IsSystem && one.Engine.Catalog.HasAgreedTables)
-            .Select(one => one.Name).Union([Database]).ToList();
-        var attempts = names.Select(name => Leases.CoverAll(name) ? Task.FromResult(true) : TryCatchUpAsync(name, cancellation));
-        var isCurrent = await Task.WhenAll(attempts).ConfigureAwait(false);
-        return [.. names.Where((_, index) => isCurrent[index])];
+        var own = TryAsync(Database);
+        var others = parts.Data.Databases.All.Where(one => one.Name != Database && !one.Name.IsSystem && one.Engine.Catalog.HasAgreedTables)
+            .Select(one => (one.Name, HasLagged: Lagging.TryGetValue(one, out _), Attempt: TryOtherAsync(one))).ToList();
+        HashSet<DatabaseName> current = await own.ConfigureAwait(false) ? [Database] : [];
+        foreach (var (name, hasLagged, attempt) in others)
+        {
+            Task waiting = hasLagged ? attempt.WaitAsync(LaggingPatience, cancellation) : attempt;
+            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (attempt.IsCompletedSuccessfully && await attempt.ConfigureAwait(false)) current.Add(name);
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        return current;
+
+        Task<bool> TryAsync(DatabaseName name) => Leases.CoverAll(name) ? Task.FromResult(true) : TryCatchUpAsync(name, cancellation);
+
+        async Task<bool> TryOtherAsync(IDatabaseHandle database)
+        {
+            var isCurrent = await TryAsync(database.Name).ConfigureAwait(false);
+            if (isCurrent) Lagging.Remove(database);
+            else if (await own.ConfigureAwait(false)) Lagging.TryAdd(database, null);
+            return isCurrent;
+        }
     }
 
     /// <summary>Whether the session's reads of a table must see all earlier commits.</summary>
