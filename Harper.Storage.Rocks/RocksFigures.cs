@@ -11,7 +11,7 @@ internal static class RocksFigures
         long OfFamilies(string property) => database.Families.Sum(family => database.Figure(property, family));
 
         return new StoreFigures(
-            OfFamilies("cur-size-all-mem-tables"), OfFamilies("estimate-pending-compaction-bytes"), OfStore("num-running-compactions"),
+            OfFamilies("size-all-mem-tables"), OfFamilies("estimate-pending-compaction-bytes"), OfStore("num-running-compactions"),
             OfStore("is-write-stopped") + OfStore("actual-delayed-write-rate") > 0, OfStore("num-snapshots"),
             OfStore("block-cache-usage") + database.Figure("block-cache-usage", database.Families[(int)Family.Log]));
     }

@@ -59,6 +59,8 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     IStoreFolders IOrderedStore.Folders => _folders;
 
+    internal OpenIterators Iterators { get; } = new();
+
     private RocksDatabase Database => _opened ?? throw new StoreException(StoreFault.Failed, $"the store in {Folder} is closed until its disk can be written");
 
     private ulong Last => Native.Instance.rocksdb_get_latest_sequence_number(Database.Handle);
@@ -188,6 +190,7 @@ public sealed unsafe class RocksStore : IOrderedStore
             _mark.Set(Last, durable);
             _padding.Wrote(rocks.LoggedBytes, sync);
             Database.Deletes.Wrote(rocks.Bytes, Folder);
+            Iterators.Wrote(rocks.Bytes);
             if (rocks.DeletesBlobs) Database.Blobs.NoteDeletes();
         }
         catch (RocksDbException exception)
@@ -264,7 +267,11 @@ public sealed unsafe class RocksStore : IOrderedStore
         _mark.Dispose();
     }
 
-    public void Rest() => Maintain(database => database.Flush(wait: false));
+    public void Rest() => Maintain(database =>
+    {
+        database.Flush(wait: false);
+        Iterators.Close(minAge: 0);
+    });
 
     void IOrderedStore.Compact() => Maintain(database => database.Compact());
 

@@ -1,10 +1,14 @@
 using System.Runtime.InteropServices;
 using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
 using RocksDbSharp;
 
 namespace Harper.Storage.Rocks;
 
-/// <summary>A native iterator over a snapshot, with its read options and the memory of its bounds.</summary>
+/// <summary>
+/// A native iterator over a snapshot, with its read options and the memory of its bounds. Between two calls, <see cref="OpenIterators"/> may
+/// close one over rows or index entries from another thread, so such an iterator returns copies of its key and value.
+/// </summary>
 internal sealed unsafe class RocksIterator : IDisposable
 {
     private readonly RocksSnapshot _snapshot;
@@ -13,6 +17,8 @@ internal sealed unsafe class RocksIterator : IDisposable
     private IntPtr _iterator;
     private byte* _bounds;
     private bool _hasUpperBound;
+    private volatile bool _isBusy, _isExpired;
+    private NativeCopy _keyCopy, _valueCopy;
     private IntPtr _key, _value;
     private UIntPtr _keyLength, _valueLength;
 
@@ -36,12 +42,21 @@ internal sealed unsafe class RocksIterator : IDisposable
     {
         get
         {
-            if (_value == 0) _value = Native.Instance.rocksdb_iter_value(_iterator, out _valueLength);
+            if (_value == 0) ReadValue();
             return new((void*)_value, (int)_valueLength);
         }
     }
 
-    private IntPtr Handle => _iterator != 0 ? _iterator : _iterator = _snapshot.Store.CreateIterator(_family, _options);
+    public bool IsBusy => _isBusy;
+
+    /// <summary>Queries hold no cursors on the other families, whose values are also too large to copy.</summary>
+    private bool CanExpire => _family is Family.Rows or Family.Index;
+
+    private IntPtr Handle => _iterator != 0 ? _iterator : Open();
+
+    public void Expire() => _isExpired = true;
+
+    public IntPtr TakeHandle() => Interlocked.Exchange(ref _iterator, 0);
 
     /// <summary>
     /// A seek must follow. The native iterator points to the bounds in its options, so it sees new values, but not a
@@ -49,6 +64,7 @@ internal sealed unsafe class RocksIterator : IDisposable
     /// </summary>
     public void SetBounds(ReadOnlySpan<byte> from, byte[]? to)
     {
+        using var call = Enter();
         var hasUpperBound = to is not null;
         if (_bounds is null || _hasUpperBound != hasUpperBound) Close();
         (_hasUpperBound, Valid) = (hasUpperBound, false);
@@ -63,6 +79,7 @@ internal sealed unsafe class RocksIterator : IDisposable
 
     public void Seek(ReadOnlySpan<byte> key)
     {
+        using var call = Enter();
         fixed (byte* bytes = key) Native.Instance.rocksdb_iter_seek(Handle, bytes, (UIntPtr)key.Length);
         ReadPosition();
     }
@@ -70,22 +87,25 @@ internal sealed unsafe class RocksIterator : IDisposable
     /// <summary>Moves to the last key that is less than the given one.</summary>
     public void SeekBefore(ReadOnlySpan<byte> key)
     {
+        using var call = Enter();
         fixed (byte* bytes = key) Native.Instance.rocksdb_iter_seek_for_prev(Handle, bytes, (UIntPtr)key.Length);
         ReadPosition();
-        if (Valid && Key.SequenceEqual(key)) Step(backward: true);
+        if (Valid && Key.SequenceEqual(key)) StepOpen(backward: true);
     }
 
     public void SeekToLast()
     {
+        using var call = Enter();
         Native.Instance.rocksdb_iter_seek_to_last(Handle);
         ReadPosition();
     }
 
     public void Step(bool backward)
     {
-        if (backward) Native.Instance.rocksdb_iter_prev(_iterator);
-        else Native.Instance.rocksdb_iter_next(_iterator);
-        ReadPosition();
+        using var call = Enter();
+        if (_iterator != 0) StepOpen(backward);
+        else if (backward) SeekBefore(Key.ToArray());
+        else Seek([.. Key, 0]);
     }
 
     public void Dispose()
@@ -93,12 +113,51 @@ internal sealed unsafe class RocksIterator : IDisposable
         Close();
         Native.Instance.rocksdb_readoptions_destroy(_options);
         NativeMemory.Free(_bounds);
+        _keyCopy.Free();
+        _valueCopy.Free();
+    }
+
+    private Call Enter()
+    {
+        _isBusy = true;
+        if (_isExpired) Close();
+        return new Call(this);
+    }
+
+    private IntPtr Open()
+    {
+        _iterator = _snapshot.Store.CreateIterator(_family, _options);
+        if (CanExpire) _snapshot.Store.Iterators.Add(this);
+        return _iterator;
     }
 
     private void Close()
     {
+        if (CanExpire && (Volatile.Read(ref _iterator) != 0 || _isExpired)) _snapshot.Store.Iterators.Remove(this);
         if (_iterator != 0) Native.Instance.rocksdb_iter_destroy(_iterator);
-        _iterator = 0;
+        (_iterator, _isExpired) = (0, false);
+    }
+
+    private void StepOpen(bool backward)
+    {
+        if (backward) Native.Instance.rocksdb_iter_prev(_iterator);
+        else Native.Instance.rocksdb_iter_next(_iterator);
+        ReadPosition();
+    }
+
+    private void ReadValue()
+    {
+        using var call = Enter();
+        if (_iterator != 0)
+        {
+            var native = Native.Instance.rocksdb_iter_value(_iterator, out _valueLength);
+            _value = CanExpire ? _valueCopy.Of(new((void*)native, (int)_valueLength)) : native;
+            return;
+        }
+
+        var value = new ByteBuilder();
+        if (!_snapshot.Store.Get(_options, _family, Key, value)) throw new StoreException(StoreFault.Failed, "a key is missing from its snapshot");
+        (_value, _valueLength) = (_valueCopy.Of(value.Written), (UIntPtr)value.Length);
     }
 
     private void ReadPosition()
@@ -107,6 +166,7 @@ internal sealed unsafe class RocksIterator : IDisposable
         if (Valid)
         {
             _key = Native.Instance.rocksdb_iter_key(_iterator, out _keyLength);
+            if (CanExpire) _key = _keyCopy.Of(Key);
             return;
         }
 
@@ -116,5 +176,31 @@ internal sealed unsafe class RocksIterator : IDisposable
         GaveUp = message.Contains("Too many internal keys skipped", StringComparison.Ordinal);
         if (!GaveUp) throw new RocksDbException(error);
         Native.Instance.rocksdb_free(error);
+    }
+
+    private readonly ref struct Call(RocksIterator iterator)
+    {
+        public void Dispose() => iterator._isBusy = false;
+    }
+
+    private struct NativeCopy
+    {
+        private void* _bytes;
+        private int _capacity;
+
+        public IntPtr Of(ReadOnlySpan<byte> source)
+        {
+            if (source.Length >= _capacity)
+            {
+                var capacity = source.Length + (source.Length / 4) + 64;
+                _bytes = NativeMemory.Realloc(_bytes, (nuint)capacity);
+                _capacity = capacity;
+            }
+
+            source.CopyTo(new Span<byte>(_bytes, source.Length));
+            return (IntPtr)_bytes;
+        }
+
+        public readonly void Free() => NativeMemory.Free(_bytes);
     }
 }
