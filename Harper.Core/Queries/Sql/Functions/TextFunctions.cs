@@ -10,8 +10,6 @@ internal static class TextFunctions
     /// <summary>Searching one text in another can take the product of their lengths, and cannot be interrupted.</summary>
     private const long MaxSearchSteps = 1L << 34;
 
-    private static readonly TimeSpan LongestMatch = TimeSpan.FromSeconds(2);
-
     public static IEnumerable<SqlFunction> All =>
     [
         new("||", 2, 2, (values, run) => Join("", values, run)),
@@ -24,8 +22,10 @@ internal static class TextFunctions
             Part(Text(values[0])!, Number(values[1]) is var from && from >= 1 ? from - 1 : from, values is [_, _, var length] ? Number(length) : int.MaxValue)),
         new("LEFT", 2, 2, (values, _) => Part(Text(values[0])!, 0, Number(values[1]))),
         new("RIGHT", 2, 2, (values, _) => Part(Text(values[0])!, -Number(values[1]), Number(values[1]))),
-        new("LIKE", 2, 3, (values, run) => Matches(values[0], run.Compiled(values is [_, _, var escape] ? "%" + Text(escape) : "%", Text(values[1])!, Like))),
-        new("REGEXP_LIKE", 2, 3, (values, run) => Matches(values[0], run.Compiled(values is [_, _, var flags] ? "/" + Text(flags) : "/", Text(values[1])!, Pattern))),
+        new("LIKE", 2, 3, (values, run) =>
+            Matches(values[0], run, run.Compiled(values is [_, _, var escape] ? "%" + Text(escape) : "%", Text(values[1])!, Like))),
+        new("REGEXP_LIKE", 2, 3, (values, run) =>
+            Matches(values[0], run, run.Compiled(values is [_, _, var flags] ? "/" + Text(flags) : "/", Text(values[1])!, Pattern))),
         OfOne("LOWER LCASE", text => text.ToLowerInvariant()), OfOne("UPPER UCASE", text => text.ToUpperInvariant()),
         Trimming("TRIM BTRIM", (text, letters) => text.Trim(letters)), Trimming("LTRIM", (text, letters) => text.TrimStart(letters)),
         Trimming("RTRIM", (text, letters) => text.TrimEnd(letters)),
@@ -67,21 +67,11 @@ internal static class TextFunctions
         return text.Replace(old, replacement, StringComparison.Ordinal);
     }
 
-    private static object? Matches(object? value, Regex pattern)
-    {
-        try
-        {
-            return Of(pattern.IsMatch(Text(value)!));
-        }
-        catch (RegexMatchTimeoutException)
-        {
-            throw new FormatException($"the pattern took more than {LongestMatch.TotalSeconds} s for one value: make it simpler");
-        }
-    }
+    private static object? Matches(object? value, SqlRun run, TextPattern pattern) => Of(pattern.IsMatch(Text(value)!, run));
 
     /// <summary>Each part between two % takes the first place that fits and is never tried again, so no pattern takes exponential time.</summary>
     /// <param name="language">A percent sign, and the escape character if there is one.</param>
-    private static Regex Like(string language, string pattern)
+    private static TextPattern Like(string language, string pattern)
     {
         if (language.Length > 2) throw new FormatException("ESCAPE takes one character");
         var regex = new StringBuilder(@"\A(?>");
@@ -95,7 +85,7 @@ internal static class TextFunctions
     }
 
     /// <param name="language">A slash and the flags.</param>
-    private static Regex Pattern(string language, string pattern)
+    private static TextPattern Pattern(string language, string pattern)
     {
         var options = language.Skip(1).Aggregate(RegexOptions.CultureInvariant, (all, flag) => all | flag switch
         {
@@ -103,7 +93,7 @@ internal static class TextFunctions
         });
         try
         {
-            return new Regex(pattern, options, LongestMatch);
+            return new TextPattern(pattern, options);
         }
         catch (RegexParseException error)
         {
