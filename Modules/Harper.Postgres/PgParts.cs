@@ -6,6 +6,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
+using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Postgres;
@@ -30,6 +31,9 @@ internal sealed record PgParts(
 
     /// <summary>Returns an active stored user with its present rights, or null.</summary>
     public required Func<string, Caller?> FindUser { get; init; }
+
+    /// <summary>An idle session keeps its temporary tables, so together they must leave memory for other requests.</summary>
+    public MemoryBudget TemporaryTables { get; } = new(Data.Memory.Limit / 2);
 
     public StatementCache Statements { get; } = new(Data.Databases);
 

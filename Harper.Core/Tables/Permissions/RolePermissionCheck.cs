@@ -45,7 +45,11 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
     {
         CheckFlags(permission);
         foreach (var database in permission.EnumerateObject())
-            if (!RoleFlags.Names.Contains(database.Name)) CheckDatabase(database);
+        {
+            if (RoleFlags.IsDatabase(database)) CheckDatabase(database);
+            else if (database.NameEquals(RoleFlags.TemporaryTables) && !IsFlag(database.Value))
+                _main.Add($"Value for '{database.Name}' permission must be a boolean");
+        }
     }
 
     private void CheckFlags(JsonElement permission)

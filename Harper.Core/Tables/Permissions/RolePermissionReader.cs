@@ -12,13 +12,15 @@ public static class RolePermissionReader
         if (permission.ValueKind != JsonValueKind.Object) return RolePermission.None;
         var tables = new Dictionary<(string, string), JsonElement>();
         foreach (var database in permission.EnumerateObject())
-            if (!RoleFlags.Names.Contains(database.Name)) AddTables(database, tables);
+            if (RoleFlags.IsDatabase(database)) AddTables(database, tables);
         return new RolePermission
         {
             SuperUser = Flag(permission, RoleFlags.SuperUser),
             ClusterUser = Flag(permission, RoleFlags.ClusterUser),
             StructureUser = Flag(permission, RoleFlags.StructureUser),
             StructureDatabases = Names(permission, RoleFlags.StructureUser)?.ToFrozenSet(StringComparer.Ordinal) ?? [],
+            MayCreateTemporary = !permission.TryGetProperty(RoleFlags.TemporaryTables, out var temporary)
+                || temporary.ValueKind is JsonValueKind.True or JsonValueKind.Object,
             Operations = permission.TryGetProperty(RoleFlags.Operations, out _)
                 ? OperationGroups.Resolve(Names(permission, RoleFlags.Operations) ?? [])
                 : null,
@@ -72,6 +74,11 @@ public static class RoleFlags
     public const string ClusterUser = "cluster_user";
     public const string StructureUser = "structure_user";
     public const string Operations = "operations";
+    internal const string TemporaryTables = "temporary_tables";
 
     public static readonly FrozenSet<string> Names = FrozenSet.ToFrozenSet([SuperUser, ClusterUser, StructureUser, Operations], StringComparer.Ordinal);
+
+    /// <summary>An existing database may be named like the flag for temporary tables.</summary>
+    internal static bool IsDatabase(JsonProperty member) =>
+        member.NameEquals(TemporaryTables) ? member.Value.ValueKind == JsonValueKind.Object : !Names.Contains(member.Name);
 }

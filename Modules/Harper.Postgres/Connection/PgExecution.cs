@@ -180,7 +180,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         {
             _transaction.RefuseReadOnly();
             var written = await new PgCopy(session, channel, copy.Format).ReceiveAsync(prepared, isLast, cancellation).ConfigureAwait(false);
-            if (_transaction.Pending.BytesWithTemporary > 0) session.Hold(0);
+            if (_transaction.Pending.Bytes > 0) session.Hold(0);
             return new StatementResult(session, prepared) { Tag = written.Tag };
         }
 

@@ -25,7 +25,8 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public Caller Caller { get; set; } = caller;
 
-    public PgTransaction Transaction => field ??= new(parts, settings) { Cursors = _portals.Keys, Sessions = Control, Notifications = Notifications };
+    public PgTransaction Transaction => field ??=
+        new(parts, settings) { Cursors = _portals.Keys, Portals = _portals.Values, Sessions = Control, Notifications = Notifications };
 
     public required IPEndPoint Remote { get; init; }
 
@@ -250,6 +251,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public void Release()
     {
+        Transaction.TemporaryMemory.Trim(Transaction.Pending.Temporary);
         if (_bytes + Transaction.Bytes >= _leased / 2) return;
         _lease.Dispose();
         _leased = 0;
@@ -261,6 +263,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         _onClose?.Unregister();
         Notifications.SetChannels([]);
         Transaction.RollBack();
+        Transaction.TemporaryMemory.ReleaseAll();
         Audit.RollBack();
         Transaction.Locks.ReleaseAllOfSession();
         using (_lease) await ClosePortalsAsync(static _ => true).ConfigureAwait(false);

@@ -12,12 +12,14 @@ internal sealed partial class PgDefining
         return TemporaryDefinitions.ChangesOnlyThem(_statement, _transaction.ContextOf(host).Catalog);
     }
 
-    /// <summary>Needs no leader, and for plain tables no privilege (ADR 57).</summary>
+    /// <summary>Needs no leader, and for plain tables no structure privilege (ADR 57).</summary>
     private async Task<string> ChangeTemporaryAsync()
     {
         var name = new DatabaseName(_transaction.Settings.Database);
         var database = _databases.Find(name);
         if (database is null || !session.Caller.Sight.Sees(name) || name.IsForSuperUsers) Admit(name);
+        if (!session.Caller.Sight.MayCreateTemporary && TemporaryDefinitions.CreatesOne(_statement, _transaction.Settings))
+            throw PgError.Of("42501", $"permission denied to create temporary tables in database \"{name}\": the role has temporary_tables set to false");
         database ??= (await _databases.CreateAsync(name).ConfigureAwait(false)).Database;
         if (_transaction.Pending.Temporary is null)
         {

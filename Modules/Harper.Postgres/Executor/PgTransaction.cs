@@ -50,6 +50,12 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         set => _now = ReferenceEquals(value, _now.Notifications) ? _now : _now with { Notifications = value };
     }
 
+    public IEnumerable<PgPortal> Portals { get; init; } = [];
+
+    public TemporaryMemory TemporaryMemory => field ??= new(parts, () => _savepoints.Select(point => point.State.Pending.Temporary)
+        .Append(_before.Pending.Temporary)
+        .Concat(Portals.Select(portal => portal.Result?.Temporary)));
+
     public PgLocks Locks => field ??= new(parts, this);
 
     public LargeTransaction Large => field ??= new(parts, this);
@@ -92,7 +98,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public PendingRows Pending => _now.Pending;
 
-    public long Bytes => Pending.BytesWithTemporary + Pending.Deferred.TriggerBytes + _repeatedBytes + PendingNotifications.MemoryBytes;
+    public long Bytes => Pending.Bytes + Pending.Deferred.TriggerBytes + _repeatedBytes + PendingNotifications.MemoryBytes;
 
     /// <summary>False: it ends with its query, or at the next Sync.</summary>
     public bool IsInBlock { get; set; }
@@ -235,8 +241,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         }
 
         if (ReferenceEquals(told, PgWritten.NeedsSteps)) return await write.RunStepwiseAsync(cancellation).ConfigureAwait(false);
-        if (!ReferenceEquals(pending.Temporary, Pending.Temporary)) _repeated = null;
-        _now = _now with { Pending = pending };
+        if (!ReferenceEquals(pending.Temporary, Pending.Temporary)) Define(pending);
+        else _now = _now with { Pending = pending };
         if (_repeated?.Count == MostRepeated || !pending.UncheckedTables.IsEmpty) _repeated = null;
         if (!ReferenceEquals(notifications, PendingNotifications)) _repeated = null;
         _repeated?.Add((write, told));
@@ -245,7 +251,11 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     }
 
     /// <summary>Takes a change of schema. The writes before it cannot run again, because their tables have changed.</summary>
-    public void Define(PendingRows pending) => (_now, _repeated) = (_now with { Pending = pending }, null);
+    public void Define(PendingRows pending)
+    {
+        if (!ReferenceEquals(pending.Temporary, Pending.Temporary)) TemporaryMemory.Reserve(pending.Temporary);
+        (_now, _repeated) = (_now with { Pending = pending }, null);
+    }
 
     /// <summary>Begins to gather the rows of a table's next life.</summary>
     public TableStage BeginStage(DatabaseName name, TableDeclaration table, Caller caller)

@@ -21,6 +21,9 @@ internal sealed class StatementResult(PgSession session, PgPrepared prepared) : 
         set;
     }
 
+    /// <summary>The version of the session's temporary tables that it keeps in memory.</summary>
+    public TemporaryObjects? Temporary { get; set; }
+
     public SqlHost? Host { get; set; }
 
     public BoundStatement? Bound { get; set; }

@@ -35,10 +35,11 @@ internal sealed class StatementRunner(PgSession session)
                 var written = await _transaction.WriteAsync(write, isLast, cancellation).ConfigureAwait(false);
                 (result.Tag, result.Columns, result.Buffered) = written;
                 result.Streamed = written.Spilled?.ToAsyncEnumerable().GetAsyncEnumerator(CancellationToken.None);
-                if (_transaction.Pending.BytesWithTemporary > 0) session.Hold(0);
+                if (_transaction.Pending.Bytes > 0) session.Hold(0);
                 return result;
             }
 
+            result.Temporary = _transaction.Pending.Temporary;
             var locks = new PgStatementLocks(session, statement, cancellation)
             {
                 Prepared = prepared,

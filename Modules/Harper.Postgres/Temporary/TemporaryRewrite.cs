@@ -41,7 +41,6 @@ internal sealed class TemporaryRewrite(PgSession session)
 
         foreach (var name in _rows.Select(one => one.Table).Distinct()) new ConstraintValidation(judge).Validate(before: null, space.Table(name)!);
         session.Transaction.Define(space.Pending);
-        session.Hold(0);
     }
 
     /// <summary>A table that has lost its primary key gets a hidden one.</summary>

@@ -116,7 +116,8 @@ internal static class PgCatalogFunctions
         Strict("has_column_privilege", $"{user} {key} any text > bool", a => Allows(a, Own(a, a.Count - 3), a[a.Count - 2])),
         Strict("has_schema_privilege has_database_privilege", $"{user} {key} text > bool", a =>
             a.Context.Catalog.Schemas.Any(schema => Names(a, Own(a, a.Count - 2), schema)
-                && Wanted(a).Any(word => word is "usage" or "connect" || (word == "create" && MayCreateIn(schema, a.Context.Catalog))))),
+                && Wanted(a).Any(word => word is "usage" or "connect" || (word is "temp" or "temporary" && a.Context.Catalog.Sight.MayCreateTemporary)
+                    || (word == "create" && MayCreateIn(schema, a.Context.Catalog))))),
     ]);
 
     private static string[] ImplicitSchemas(PgCatalog catalog) => catalog.HasTemporary ? [TemporaryObjects.SchemaName, PgCatalog.Own] : [PgCatalog.Own];

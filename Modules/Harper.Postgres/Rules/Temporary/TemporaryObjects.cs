@@ -34,6 +34,29 @@ internal sealed record TemporaryObjects(DatabaseName Database)
 
     private ImmutableDictionary<TableName, Table> Tables { get; init; } = [];
 
+    /// <summary>Is shared by all versions that descend from one <see cref="In"/>.</summary>
+    private object Lineage { get; } = new();
+
+    /// <summary>The size of all rows that were ever written in its lineage.</summary>
+    private long WrittenBytes { get; init; }
+
+    /// <summary>An upper bound on the memory of several versions. Each shares with the one before it all rows that were not written since.</summary>
+    public static long BytesOf(IEnumerable<TemporaryObjects?> versions)
+    {
+        var bytes = 0L;
+        foreach (var lineage in versions.OfType<TemporaryObjects>().GroupBy(version => version.Lineage))
+        {
+            var counted = 0L;
+            foreach (var version in lineage.OrderBy(one => one.WrittenBytes).ThenByDescending(one => one.Bytes))
+            {
+                bytes += Math.Min(version.Bytes, version.WrittenBytes - counted);
+                counted = version.WrittenBytes;
+            }
+        }
+
+        return bytes;
+    }
+
     public static TemporaryObjects In(DatabaseName database) =>
         new TemporaryObjects(database).With(DatabaseSchema.None.With(new DatabaseDeclaration { Name = Prefix }));
 
@@ -49,7 +72,7 @@ internal sealed record TemporaryObjects(DatabaseName Database)
         var bytes = Bytes + after.LiveBytes - before.LiveBytes;
         if (bytes > PgLimits.TemporaryBytes)
             throw PgError.Of("54000", $"the temporary tables of a session take at most {PgLimits.TemporaryBytes >> 20} MiB: use a permanent table");
-        return this with { Tables = Tables.SetItem(name, after), Bytes = bytes };
+        return this with { Tables = Tables.SetItem(name, after), Bytes = bytes, WrittenBytes = WrittenBytes + Table.SizeOf(version.Record) };
     }
 
     public TemporaryObjects With(List<SchemaRow> changes) =>
@@ -91,6 +114,6 @@ internal sealed record TemporaryObjects(DatabaseName Database)
             return new Table(next with { Forms = [.. next.LastForms().Where(form => form.Record is not null)], Recent = new RecentRows() }, live, live);
         }
 
-        private static long SizeOf(EncodedRecord? row) => row is { } present ? RowBytes + present.Values.Length : 0;
+        public static long SizeOf(EncodedRecord? row) => row is { } present ? RowBytes + present.Values.Length : 0;
     }
 }
