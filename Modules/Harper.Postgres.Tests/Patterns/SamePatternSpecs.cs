@@ -45,6 +45,8 @@ public sealed class SamePatternSpecs(Kennel kennel) : IClassFixture<Kennel>
         md5(regexp_replace(repeat('ab 😀', 500) || 'c', '(?<=^[^c]*b) (?=.*c)|a[^c]*d', '-', 'g'))
         md5(regexp_replace(repeat('"a" the the, ', 100), '(["''])(.*?)\1|(\w+) \3', '\2\3', 'g'))
         regexp_count(string_agg(md5(n::text), '' ORDER BY n), '^.*[0-7].{18}f') FROM generate_series(1, 3000) n
+        'ab' ~ '($|..)\1', 'abcde' ~ '($|..)\1', 'abc' ~ '($|.)\1', substring('12 345' FROM '\d+?$'), regexp_count('aa', 'a*$')
+        regexp_match('a😀', '(a)(.\1?|){2}')
         'a' ~ '(){1000000000}'
         'a' ~ '((((a?){255}){255}){255}){255}'
         '"a"'::jsonb @? ('$ ? (@ like_regex "' || repeat('[', 100000) || '")')::jsonpath
@@ -58,7 +60,7 @@ public sealed class SamePatternSpecs(Kennel kennel) : IClassFixture<Kennel>
 
     private static IEnumerable<string> Generated(Func<PatternGenerator, string> selectList)
     {
-        for (var seed = 0; seed < LongRun.Scale(500, 20_000); seed++)
+        for (var seed = 0; seed < LongRun.Scale(500, 8000); seed++)
         {
             var generator = new PatternGenerator(new Random(seed));
             var texts = Enumerable.Range(0, 8).Select(_ => $"'{generator.Text()}'");

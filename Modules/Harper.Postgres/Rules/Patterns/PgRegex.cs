@@ -6,12 +6,12 @@ internal sealed class PgRegex
     private readonly RegexNode _root;
     private readonly RegexPrefix _prefix;
     private readonly int _groups;
-    private readonly bool _isAscii;
+    private readonly bool _isAscii, _hasReferences;
 
     /// <param name="isAscii">Only ASCII characters are letters or spaces, as in the collation C.</param>
     public PgRegex(string pattern, string flags, bool isAscii)
     {
-        (_root, _groups) = RegexParser.Parse(pattern, default(RegexFlags).With(flags), isAscii);
+        (_root, _groups, _hasReferences) = RegexParser.Parse(pattern, default(RegexFlags).With(flags), isAscii);
         (_prefix, _isAscii) = (new RegexPrefix(_root), isAscii);
     }
 
@@ -33,15 +33,41 @@ internal sealed class PgRegex
     private (int Start, int End, RegexCapture? Captures)? Find(RegexMatcher matcher, int start, bool acceptsAny)
     {
         var (text, backtracker) = (matcher.Text, _root.Backtracks ? new RegexBacktracker(matcher) : null);
+        var origin = start;
+        if (_prefix.IsAnchoredOnlyAtEnd && start <= text.Length)
+        {
+            var scan = new RegexAutomaton.Scan(text.Length);
+            if ((start = _root.Backward.Next(matcher, ref scan, start, findsLast: true)) < 0) return null;
+        }
+
         for (; (start = _prefix.Next(text, start)) >= 0; start = After(text, start))
         {
             matcher.Spend(1);
             if (!matcher.MatchesFrom(_root.Forward, start)) continue;
             if (backtracker is null) return (start, acceptsAny ? start : matcher.End(_root, start, text.Length, !_root.PrefersShortest), null);
+            if (_hasReferences && start == text.Length && !TriesEndOfText(matcher, origin)) break;
             if (backtracker.Match(_root, start, acceptsAny) is var (end, captures)) return (start, end, captures);
         }
 
         return null;
+    }
+
+    /// <summary>
+    /// With back references, PostgreSQL tries the starts up to the end of the first possible match, and then searches on only if a
+    /// character follows the next position. It can therefore miss an empty match at the end of the text.
+    /// </summary>
+    private bool TriesEndOfText(RegexMatcher matcher, int start)
+    {
+        var text = matcher.Text;
+        do
+        {
+            var scan = new RegexAutomaton.Scan(start);
+            var end = _root.Backward.Inverse.Next(matcher, ref scan, text.Length);
+            if (end < 0 || end == text.Length) return true;
+            start = After(text, end);
+        }
+        while (start < text.Length);
+        return false;
     }
 }
 

@@ -192,7 +192,7 @@ internal sealed class RegexBacktracker(RegexMatcher matcher)
             if (isDone || count == max || (end == from && count >= min)) continue;
 
             // PostgreSQL allows an empty iteration only where too few characters remain to reach the minimum.
-            if (end == from) limit = Math.Min(limit, end + min - count);
+            if (end == from) limit = Math.Min(limit, Advance(end, min - count));
             if (!visited.Add((end, max == Unbounded ? Math.Min(count, min) : count, limit))) continue;
             matcher.Reserve(BytesPerCandidate / 2);
             Push(end, count + 1, limit);
@@ -206,6 +206,12 @@ internal sealed class RegexBacktracker(RegexMatcher matcher)
             var candidates = Collect(body, from, captures);
             for (var index = candidates.Count - 1; index >= 0; index--) pending.Push((candidates[index], from, count, limit));
         }
+    }
+
+    private int Advance(int position, int characters)
+    {
+        for (; characters > 0 && position < matcher.Text.Length; characters--, matcher.Spend(1)) RegexMatcher.Read(matcher.Text, ref position);
+        return position;
     }
 
     private Candidate? First(RegexNode node, int start, RegexCapture? captures, int? requiredEnd = null)

@@ -152,7 +152,7 @@ internal abstract class RegexNode
             (Body, Min, Max) = (body, min, max);
             var copies = max == Unbounded ? Math.Max(min, 1) : max;
             var isLarge = body is Character ? copies > MaxUnrolledCharacters : copies * (body.Size + 1) > MaxUnrolledSize;
-            IsCounted = isLarge && copies > 1 && (min == 0 || !body.CanBeEmpty);
+            IsCounted = isLarge && copies > 1 && (min <= 1 || !body.CanBeEmpty);
             Size = (IsCounted ? 1 : copies) * (body.Size + 1);
             Backtracks |= IsCounted;
             CanBeEmpty |= min == 0;
@@ -190,7 +190,8 @@ internal abstract class RegexNode
 
         public BackReference Repeated(int min, int max, Greediness greediness)
         {
-            var superset = new Repetition(Superset, Math.Min(min, 1), Unbounded, greediness);
+            const int maxCopies = 8;
+            var superset = new Repetition(Superset, Math.Min(min, maxCopies), max <= maxCopies ? max : Unbounded, greediness);
             return new BackReference(Number, superset, greediness) { IgnoresCase = IgnoresCase, Min = min, Max = max };
         }
     }

@@ -24,19 +24,19 @@ internal sealed class RegexParser
     private readonly int? _firstNamedGroup;
 
     private int _groups, _groupsInLookarounds, _lookaroundDepth, _atomicDepth;
-    private bool _needsRenumbering, _hasInlineOptions;
+    private bool _needsRenumbering, _hasReferences, _hasInlineOptions;
 
     private RegexParser(RegexReader reader, int? firstNamedGroup) => (_reader, _firstNamedGroup) = (reader, firstNamedGroup);
 
     private bool Captures => _lookaroundDepth == 0 || _firstNamedGroup is not null;
 
-    public static (RegexNode Root, int Groups) Parse(string pattern, RegexFlags flags, bool isAscii)
+    public static (RegexNode Root, int Groups, bool HasStandardReferences) Parse(string pattern, RegexFlags flags, bool isAscii)
     {
         var parser = new RegexParser(new RegexReader(pattern, flags, isAscii), firstNamedGroup: null);
         var root = parser.Pattern();
-        if (!parser._needsRenumbering) return (root, parser._groups);
+        if (!parser._needsRenumbering) return (root, parser._groups, parser._hasReferences && root.Backtracks);
         parser = new RegexParser(new RegexReader(pattern, flags, isAscii), parser._groups + parser._groupsInLookarounds + 1);
-        return (parser.Pattern(), parser._groups + parser._names.Count);
+        return (parser.Pattern(), parser._groups + parser._names.Count, false);
     }
 
     private static Repetition AnyText() => new(new Character(CharacterSet.Any), 0, Unbounded, default);
@@ -187,6 +187,7 @@ internal sealed class RegexParser
     {
         var group = _closedGroups.GetValueOrDefault(number);
         if (group is null && _firstNamedGroup is not null) throw Invalid("invalid backreference number");
+        _hasReferences = true;
         _needsRenumbering |= group is null || _lookaroundDepth > 0;
         var superset = group is null || _hasInlineOptions || _names.Count > 0 ? AnyText() : group;
         return new BackReference(number, superset) { IgnoresCase = _reader.Flags.IgnoresCase };

@@ -24,7 +24,14 @@ internal sealed class RegexPrefix
         var literal = new StringBuilder();
         Append(root, literal);
         (_root, _literal) = (root, literal.ToString());
+        var last = root;
+        while (last is Concatenation pair) last = pair.Rest;
+        if (last is Sequence { Items: [.., var item] }) last = item;
+        IsAnchoredOnlyAtEnd = !_isAnchored && last is Anchor { Kind: AnchorKind.TextEnd };
     }
+
+    /// <summary>A backward scan then finds the start without reading the text before it.</summary>
+    public bool IsAnchoredOnlyAtEnd { get; }
 
     /// <summary>The first position from the given one at which a match may start, or -1.</summary>
     public int Next(string text, int start)
