@@ -69,7 +69,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
 
         if (!table.Checks.IsEmpty) CheckConditions(table, row, isWhole);
         foreach (var index in table.Indexes)
-            if (index.Routines is not null && (isWhole || index.Reads.All(Has))) RoutinePrecheck.OfIndex(rows.Expressions, table, index, row);
+            if (RoutinePrecheck.Covers(index) && (isWhole || index.Reads.All(Has))) RoutinePrecheck.OfIndex(rows.Expressions, table, index, row);
 
         bool Has(string column) => row.Shape.IndexOf(column) >= 0;
     }

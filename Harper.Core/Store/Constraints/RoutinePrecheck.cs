@@ -6,7 +6,7 @@ using Harper.Core.Values;
 namespace Harper.Core.Constraints;
 
 /// <summary>
-/// Runs the user-defined functions of stored expressions ahead of the writer, to reject a row for which one exceeds its limits (ADR 53). Other errors
+/// Runs the stored expressions that may be slow ahead of the writer, to reject a row for which one exceeds its limits (ADR 53). Other errors
 /// are left to the code that needs the value.
 /// </summary>
 internal static class RoutinePrecheck
@@ -15,6 +15,9 @@ internal static class RoutinePrecheck
     public const string Canceled = "57014";
 
     public static bool CallsRoutine(DeclaredExpression? expression) => RoutineReferences.IdsIn(expression?.Text).Any();
+
+    public static bool Covers(IndexDeclaration index) =>
+        ExpressionTraits.MayBeSlow(index.Where) || index.Parts.Any(static part => ExpressionTraits.MayBeSlow(part.Expression));
 
     /// <summary>Index maintenance cannot reject a row, because the row may be committed on other nodes.</summary>
     public static void OfIndex(IExpressions expressions, TableDeclaration table, IndexDeclaration index, in EncodedRecord row)
@@ -36,7 +39,7 @@ internal static class RoutinePrecheck
     {
         var computed = table.Columns.Select(column => column.Generated).Concat(table.Checks.Select(check => check.Condition));
         foreach (var expression in computed.Where(one => one?.Columns.All(IsSupplied) == true)) Run(expressions, table, expression, values);
-        foreach (var index in table.Indexes.Where(one => one.Routines is not null && one.Reads.All(IsSupplied))) OfIndex(expressions, table, index, values);
+        foreach (var index in table.Indexes.Where(one => Covers(one) && one.Reads.All(IsSupplied))) OfIndex(expressions, table, index, values);
 
         bool IsSupplied(string column) => StoredValues.In(values, column) is { IsEmpty: false } value && !Counter.TryReadAdd(value.Span, out _);
     }
@@ -45,7 +48,7 @@ internal static class RoutinePrecheck
     {
         try
         {
-            if (CallsRoutine(expression)) _ = expressions.Compute(table, expression!.Text, type: null, row);
+            if (ExpressionTraits.MayBeSlow(expression)) _ = expressions.Compute(table, expression!.Text, type: null, row);
         }
         catch (OperationError error) when (IsOfValue(error))
         {

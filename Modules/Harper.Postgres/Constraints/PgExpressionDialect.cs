@@ -35,7 +35,7 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
     /// <summary>Computes in UTC, so that all nodes and sessions judge a row alike.</summary>
     public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) => new LazyExpressions(database, schema, now, statement: null);
 
-    /// <summary>The same within a statement, whose cancellation and timeout also end user-defined functions.</summary>
+    /// <summary>The same within a statement, whose cancellation and timeout also end patterns and user-defined functions.</summary>
     public static IExpressions OpenChecks(DatabaseName database, DatabaseSchema schema, ISqlHost statement) =>
         new LazyExpressions(database, schema, statement.Now.ToUnixTimeMilliseconds(), statement);
 
@@ -86,8 +86,9 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
 
         private RowExpressions Create()
         {
-            var host = new RowHost(CatalogOf(database, schema), CallBudget.OfValue(), statement);
-            return new RowExpressions(host, SettingsIn(database, OfNode), DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now)), host.Begin);
+            var host = new RowHost(CatalogOf(database, schema), CallBudget.OfValue(), statement) { Total = new EvaluationBudget() };
+            var began = DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now));
+            return new RowExpressions(host, SettingsIn(database, OfNode), began, host.Begin) { EndValue = host.End };
         }
     }
 
@@ -100,9 +101,13 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
         private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
         /// <summary>Cached formulas keep this host, and must not keep a finished statement's memory.</summary>
-        private readonly WeakReference<ISqlHost>? _statement = statement is not null && catalog.Schema.HasRoutines ? new(statement) : null;
+        private readonly WeakReference<ISqlHost>? _statement = statement is null ? null : new(statement);
 
         private long _began = Stopwatch.GetTimestamp();
+
+        public EvaluationBudget? Total { get; init; }
+
+        public bool AdmitsRows => Total is not null;
 
         public IQueryScope Scope => throw Unavailable();
 
@@ -126,23 +131,15 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
             budget?.Reset();
         }
 
-        public void Step()
-        {
-            if (_statement is not null && _statement.TryGetTarget(out var running)) running.CheckDeadline();
-            if (budget is null) CheckDeadline();
-            else budget.Step(Environment.TickCount64);
-        }
+        public void End(int rowBytes) => Total?.Add(Stopwatch.GetElapsedTime(_began), rowBytes, budget?.StepsTaken ?? 0);
+
+        public void Step() => Check(budget);
 
         public double NextRandom() => Random.Shared.NextDouble();
 
         public Guid NewId() => Guid.NewGuid();
 
-        public void CheckDeadline()
-        {
-            if (budget is { IsInUse: true }) Step();
-            else if (Stopwatch.GetElapsedTime(_began) > Deadline)
-                throw PgError.Of("57014", "an expression of the table has taken more than ten seconds for one row");
-        }
+        public void CheckDeadline() => Check(budget is { IsInUse: true } ? budget : null);
 
         public ValueTask PauseIfDueAsync() => default;
 
@@ -163,5 +160,13 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
         public void ReadScratch(long offset, Span<byte> into) => throw Unavailable();
 
         private static Core.Operations.OperationError Unavailable() => PgError.NotServed("a default, a check or an index that reads more than its row");
+
+        private void Check(CallBudget? ofFunction)
+        {
+            if (_statement is not null && _statement.TryGetTarget(out var running)) running.CheckDeadline();
+            if (ofFunction is not null) ofFunction.Step(Environment.TickCount64);
+            else if (Stopwatch.GetElapsedTime(_began) > Deadline)
+                throw PgError.Of("57014", "an expression of the table has taken more than ten seconds for one row");
+        }
     }
 }

@@ -56,8 +56,8 @@ internal sealed class RowValidation(SchemaDraft draft, RowConsequences rows, Ses
     private void PrecheckNewIndexes(TableDeclaration? before, TableDeclaration after)
     {
         if (before is null) return;
-        var existing = before.Indexes.Where(index => index.Routines is not null).Select(index => new TypedIndex(before, index).Recipe).ToHashSet();
-        var added = after.Indexes.Where(index => index.Routines is not null && !existing.Contains(new TypedIndex(after, index).Recipe)).ToList();
+        var existing = before.Indexes.Where(RoutinePrecheck.Covers).Select(index => new TypedIndex(before, index).Recipe).ToHashSet();
+        var added = after.Indexes.Where(index => RoutinePrecheck.Covers(index) && !existing.Contains(new TypedIndex(after, index).Recipe)).ToList();
         if (added is [] || space.Table(after.Name) is not { } table) return;
         foreach (var (_, row) in space.All(table, new ConstraintScan()))
             foreach (var index in added) RoutinePrecheck.OfIndex(space.Expressions, after, index, row);

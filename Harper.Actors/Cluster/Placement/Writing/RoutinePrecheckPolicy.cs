@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Harper.Actors.Databases;
 using Harper.Core.Constraints;
 using Harper.Core.Operations.Writes;
@@ -10,10 +11,14 @@ namespace Harper.Actors.Writing;
 /// <summary>Runs <see cref="RoutinePrecheck"/> within the client's own request, for the APIs that have no SQL session to do that.</summary>
 internal sealed class RoutinePrecheckPolicy : WritePolicy
 {
+    private static readonly ConditionalWeakTable<DatabaseSchema, Dictionary<string, TableDeclaration>> SlowTables = [];
+
     public override bool Concerns(IDatabaseHandle database, WriteList writes)
     {
         var schema = database.Engine.Catalog.Schema;
-        if (!schema.HasRoutines) return false;
+
+        // Built-in functions have small limits for one row, so the writer's own check is enough for a single write.
+        if (!schema.HasRoutines && (writes.Count == 1 || SlowTablesOf(schema).Count == 0)) return false;
         for (var index = 0; index < writes.Count; index++)
             if (TableToCheck(schema, writes[index]) is not null) return true;
         return false;
@@ -35,5 +40,8 @@ internal sealed class RoutinePrecheckPolicy : WritePolicy
 
     private static TableDeclaration? TableToCheck(DatabaseSchema schema, in LocalWrite write) =>
         write is { Source: WriteSource.Client, Mode: not (WriteMode.Delete or WriteMode.Publish) }
-        && schema.Table(write.Table.Value) is { } table && table.Expressions.Any(RoutinePrecheck.CallsRoutine) ? table : null;
+        && SlowTablesOf(schema).TryGetValue(write.Table.Value, out var table) ? table : null;
+
+    private static Dictionary<string, TableDeclaration> SlowTablesOf(DatabaseSchema schema) => SlowTables.GetValue(
+        schema, static all => all.Tables.Where(table => table.Expressions.Any(ExpressionTraits.MayBeSlow)).ToDictionary(table => table.Name));
 }

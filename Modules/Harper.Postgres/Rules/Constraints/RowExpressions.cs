@@ -27,6 +27,9 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
 
     private Func<string, long>? _next;
 
+    /// <summary>Follows each evaluation with the size of its row, and may throw to reject the write.</summary>
+    public Action<int>? EndValue { get; init; }
+
     private PgContext Context => field ??= new(host, settings, began) { Sequences = this };
 
     /// <summary>It has the enums that an expression may name.</summary>
@@ -44,6 +47,7 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
             beginValue();
             var compiled = Find(table, expression, type);
             compiled.Run.BeginRow();
+            compiled.Run.RowBytesLimit = EndValue is null ? long.MaxValue : EvaluationBudget.MaxComputedBytes(row.Values.Length);
             var values = new object?[compiled.Columns.Count];
             for (var slot = 0; slot < values.Length; slot++)
             {
@@ -68,6 +72,7 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
         finally
         {
             _next = null;
+            EndValue?.Invoke(row.Values.Length);
         }
     }
 
@@ -96,6 +101,9 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
         if (compiled is null) _compiledByThread++;
         known.Remove(key);
         compiled = Compile(table, expression, type, new Placeholders([]));
+
+        // The first compilation in a process can take long, and says nothing about the row.
+        beginValue();
         return known[key] = compiled.Placeholders!.IsReusable ? compiled : Compile(table, expression, type, placeholders: null);
     }
 

@@ -15,6 +15,8 @@ internal sealed class CallBudget(int maxSteps, int maxSeconds)
 
     public bool IsInUse => _steps > 0;
 
+    public long StepsTaken => _steps;
+
     public static CallBudget OfValue() => new(Steps, Seconds);
 
     /// <summary>The margin keeps an accepted row from timing out in index maintenance, which would cost a scan of the index.</summary>
@@ -35,9 +37,12 @@ internal sealed class CallBudget(int maxSteps, int maxSeconds)
     }
 }
 
-/// <summary>A host that sets its own limits on self-contained functions.</summary>
+/// <summary>A host that sets its own limits on self-contained functions and patterns.</summary>
 internal interface ICallLimits
 {
+    /// <summary>The evaluation decides whether a row may be written, so a pattern gets fewer steps than in a query.</summary>
+    bool AdmitsRows { get; }
+
     /// <summary>Is called for each call, loop iteration or block of such a function, and wherever a query in it checks its deadline.</summary>
     void Step();
 }
