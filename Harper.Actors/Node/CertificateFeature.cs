@@ -37,6 +37,8 @@ public sealed class CertificateFeature
     /// <summary>Sets how renewals ask other nodes to sign. Before this call they ask none.</summary>
     public void UseSigners(SignElsewhere signers) => _parts.SignElsewhere = signers;
 
+    internal IEnumerable<string> Alarms() => View.Current?.Alarms(_parts.Now()) ?? [];
+
     public Props Props(NodeServices services) => CertificateAuthoritiesActor.Props(_parts, services.Databases);
 
     public IOperationFamily CreateOperations() => new CertificateOperations(Client, _parts.Settings.IsReachedSecurely, _parts.Now);

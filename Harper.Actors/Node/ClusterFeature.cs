@@ -265,6 +265,7 @@ public sealed class ClusterFeature
             Private = _private,
             WriteSections = writer => _sections?.Invoke(writer),
             WriteConsensus = Consensus.WriteStatus,
+            CertificateAlarms = () => _parts.Certificates?.Alarms() ?? [],
             Clocks = _clocks, OtherAlarms = () => _alarms.SelectMany(source => source()),
         };
 

@@ -55,6 +55,7 @@ internal sealed class TestAuthority
         if (how.Padding > 0) request.CertificateExtensions.Add(new X509Extension("1.3.6.1.4.1.99999.2", [0x04, 0x82, (byte)(how.Padding >> 8), (byte)how.Padding, .. new byte[how.Padding]], false));
         if (how.ListedAt is { } list) request.CertificateExtensions.Add(CertificateRevocationListBuilder.BuildCrlDistributionPointExtension([list]));
         if (how.AskedAt is { } responder) request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension([responder], [], false));
+        if (how.NamesIssuerKey) request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(Certificate, true, false));
         var serial = how.Serial ?? [1, .. RandomNumberGenerator.GetBytes(7)];
         var signer = how.SelfSigned
             ? rsa is not null ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1) : X509SignatureGenerator.CreateForECDsa(ecdsa!)
@@ -75,6 +76,8 @@ internal sealed record Issuing
     public int? RsaBits { get; init; }
 
     public bool SelfSigned { get; init; }
+
+    public bool NamesIssuerKey { get; init; }
 
     public bool IsAuthority { get; init; }
 

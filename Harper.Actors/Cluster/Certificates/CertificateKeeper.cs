@@ -18,6 +18,7 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
     private const int MaxNameLength = 250;
 
     private readonly Dictionary<string, string> _stamps = [];
+    private readonly Dictionary<string, ConfiguredRows> _configured = [];
     private ImmutableArray<StoredCertificate> _all = [];
     private ImmutableArray<(string Node, string Pem)> _recorded = [];
 
@@ -65,7 +66,7 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
             ConfiguredRows loaded;
             try
             {
-                loaded = ConfiguredCertificateFiles.Read(entry);
+                loaded = ConfiguredCertificateFiles.Read(entry, settings.Configured);
             }
             catch (InvalidOperationException failure) when (onlyChanged)
             {
@@ -74,12 +75,16 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
                 continue;
             }
             if (loaded.Key is { } key) keys.Hold(loaded.KeyName!, key);
+            _configured[entry.Key] = loaded;
             var stored = table.Read();
+            foreach (var replaced in stored.Where(row => ConfiguredCertificateFiles.IsReplaced(row, loaded) && !IsConfigured(row)))
+                await table.DeleteAsync(replaced.Name).ConfigureAwait(false);
             foreach (var (row, facts) in loaded.Rows)
             {
                 var known = stored.FirstOrDefault(candidate => candidate.Name == row.Name);
-                // A certificate that an operator added after the file was written stays (R-CFG-31).
-                if (known is { IsSelfSigned: not true } && known.Pem != row.Pem && row.FileTime is { } time && (known.FileTime ?? known.UpdatedTime) > time) continue;
+                // A certificate that an operator added after the file was written stays (R-CFG-31). A file may go back to an older version, though.
+                var isNewer = known is { IsSelfSigned: not true } && known.Pem != row.Pem && (known.FileTime ?? known.UpdatedTime) > row.FileTime;
+                if (isNewer && (known!.FileTime is null || IsConfigured(known))) continue;
                 if (known is not null && row.SaysTheSameAs(known)) continue;
                 await table.WriteAsync(row, facts).ConfigureAwait(false);
             }
@@ -181,6 +186,9 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
     /// <summary>Apple's systems reject a server certificate that is valid for more than 825 days, even from an authority that the user trusts.</summary>
     private static TimeSpan LongestOwnLifetime => TimeSpan.FromDays(820);
 
+    private bool IsConfigured(CertificateRow row) =>
+        _configured.Values.Any(loaded => loaded.Rows.Any(each => each.Row.Name == row.Name && each.Row.Pem == row.Pem));
+
     private CertificateProfile OwnProfile => CertificateProfile.OfNode(settings.Self, settings.Url);
 
     private IEnumerable<(StoredCertificate Authority, SigningKey Key)> Signers() =>
@@ -246,7 +254,10 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
             Take(stored.Certificate, stored.Facts, $"{CertificateRow.Table} {stored.Row.Name}", stored.Candidate.HasKey);
         foreach (var (node, pem) in _recorded)
             foreach (var certificate in CertificateReader.ReadAll(pem)) Take(certificate, CertificateReader.FactsOf(certificate), $"record of {node}", false);
-        Snapshot = new CertificateSnapshot(settings.Self.Value, _all, [.. authorities.Values], publicRoots);
+        Snapshot = new CertificateSnapshot(settings.Self.Value, _all, [.. authorities.Values], publicRoots)
+        {
+            Configured = [.. _configured.Values.SelectMany(loaded => loaded.Rows).Select(each => new CertificateCandidate(each.Row, each.Facts, true))],
+        };
 
         void Take(X509Certificate2 certificate, CertificateFacts facts, string source, bool canSign) =>
             authorities.TryAdd(facts.Fingerprint, new KnownAuthority(facts.MainName ?? facts.Subject, facts, certificate, source, canSign));

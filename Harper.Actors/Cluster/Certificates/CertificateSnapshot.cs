@@ -55,6 +55,23 @@ public sealed class CertificateSnapshot
 
     internal PublicRoots? PublicRoots { get; }
 
+    /// <summary>What the configured files contain. At a start, a self-signed certificate may replace the row of an expired one.</summary>
+    internal ImmutableArray<CertificateCandidate> Configured { get; init; } = [];
+
+    /// <summary>An expired certificate is presented if there is no other, so that the other end reports the real cause.</summary>
+    internal StoredCertificate? Presented(string use, string? serverName, DateTimeOffset now) =>
+        Shown(use, serverName, now) ?? Shown(use, serverName, DateTimeOffset.MinValue);
+
+    /// <summary>A self-signed certificate does not make up for an expired one, because the peers need not trust it.</summary>
+    internal IEnumerable<string> Alarms(DateTimeOffset now)
+    {
+        if (Shown(CertificateRow.ReplicationUse, null, now) is { Row.IsSelfSigned: not true }) yield break;
+        var preferred = CertificateChoice.For([.. _candidates, .. Configured], CertificateRow.ReplicationUse, null, _self, DateTimeOffset.MinValue);
+        if (preferred is null || preferred.CanBeShown(now)) yield break;
+        yield return "The certificate that this node shows to its peers has expired: "
+            + $"{preferred.Row.Name} was valid until {CertificateText.Date(preferred.Facts.ValidTo)}. Renew or remove it";
+    }
+
     /// <summary>The certificate that a listener shows to a client that asked for a name, or that this node shows as a client.</summary>
     public StoredCertificate? Shown(string use, string? serverName, DateTimeOffset now)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Certificates.X509;
+using Harper.Actors.Platforms;
 using Harper.Core.Certificates;
 
 namespace Harper.Actors.Certificates;
@@ -11,14 +12,19 @@ internal sealed record ConfiguredRows(ImmutableArray<(CertificateRow Row, Certif
 /// <summary>Reads the files that <c>tls</c> names (R-CFG-26..31).</summary>
 internal static class ConfiguredCertificateFiles
 {
-    /// <summary>Times and sizes of the files: a cheap way to see whether one of them changed.</summary>
-    public static string StampOf(ConfiguredCertificate entry) => string.Join('|', new[] { entry.Certificate, entry.Authority, entry.PrivateKey }.Select(part =>
-        part is null || ConfiguredCertificate.IsPem(part) || !File.Exists(part)
-            ? "-"
-            : $"{File.GetLastWriteTimeUtc(part).Ticks}:{new FileInfo(part).Length}"));
+    /// <summary>Numbers the further CAs of a file that have the same name, as the old and the new one may during a rotation.</summary>
+    private const string NumberMark = " #";
+
+    /// <summary>Changes whenever one of the files does.</summary>
+    public static string StampOf(ConfiguredCertificate entry) => $"{StampOf(entry.Certificate)}|{StampOf(entry.Authority)}|{StampOf(entry.PrivateKey)}";
+
+    /// <summary>Whether a stored row is a numbered CA that its file no longer contains.</summary>
+    public static bool IsReplaced(CertificateRow stored, ConfiguredRows loaded) => stored is { IsAuthority: true, IsSelfSigned: false }
+        && loaded.Rows.Any(each => stored.Name.StartsWith(each.Row.Name + NumberMark, StringComparison.Ordinal))
+        && loaded.Rows.All(each => each.Row.Name != stored.Name);
 
     /// <exception cref="InvalidOperationException">A file is missing, unreadable, or does not fit the others.</exception>
-    public static ConfiguredRows Read(ConfiguredCertificate entry)
+    public static ConfiguredRows Read(ConfiguredCertificate entry, IEnumerable<ConfiguredCertificate> all)
     {
         var stamp = StampOf(entry);
         var rows = ImmutableArray.CreateBuilder<(CertificateRow, CertificateFacts)>();
@@ -26,7 +32,9 @@ internal static class ConfiguredCertificateFiles
         string? keyName = null;
         if (entry.PrivateKey is { } written)
         {
-            keyName = ConfiguredCertificate.IsPem(written) ? $"({entry.Key})" : Path.GetFileName(written);
+            // Every Kubernetes secret calls its key tls.key.
+            var isAmbiguous = all.Any(other => other.PrivateKey != written && Path.GetFileName(other.PrivateKey) == Path.GetFileName(written));
+            keyName = ConfiguredCertificate.IsPem(written) || isAmbiguous ? $"({entry.Key})" : Path.GetFileName(written);
             key = SigningKey.FromPem(Text(entry.Key + ".privateKey", written))
                 ?? throw new InvalidOperationException($"{entry.Key}.privateKey is no unencrypted private key in PEM form (RSA or EC)");
         }
@@ -45,10 +53,13 @@ internal static class ConfiguredCertificateFiles
         }
         if (entry.Authority is { } authority)
         {
+            var counts = new Dictionary<string, int>();
             foreach (var certificate in All(entry.Key + ".certificateAuthority", authority))
             {
                 var facts = CertificateReader.FactsOf(certificate);
-                rows.Add((new CertificateRow(facts.MainName ?? facts.Subject, CertificateReader.ToPem(certificate))
+                var name = facts.MainName ?? facts.Subject;
+                var number = counts[name] = counts.GetValueOrDefault(name) + 1;
+                rows.Add((new CertificateRow(number == 1 ? name : $"{name}{NumberMark}{number}", CertificateReader.ToPem(certificate))
                 {
                     IsAuthority = true, FileTime = TimeOf(authority), IsSelfSigned = false, Uses = entry.Uses,
                 }, facts));
@@ -76,6 +87,20 @@ internal static class ConfiguredCertificateFiles
         }
     }
 
-    private static double? TimeOf(string value) =>
-        ConfiguredCertificate.IsPem(value) ? null : Math.Floor((File.GetLastWriteTimeUtc(value) - DateTime.UnixEpoch).TotalMilliseconds);
+    /// <summary>The text counts too, because some tools give every file the same time, and a renewal often keeps the length.</summary>
+    private static string StampOf(string? value)
+    {
+        if (value is null || ConfiguredCertificate.IsPem(value) || FileVersion.Of(value) is not { } version) return "-";
+        try
+        {
+            return $"{version.WrittenUtc.Ticks}:{File.ReadAllText(value).GetHashCode(StringComparison.Ordinal)}";
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return "-";
+        }
+    }
+
+    private static double? TimeOf(string value) => !ConfiguredCertificate.IsPem(value) && FileVersion.Of(value) is { } version
+        ? Math.Floor((version.WrittenUtc - DateTime.UnixEpoch).TotalMilliseconds) : null;
 }

@@ -47,7 +47,7 @@ public sealed class PeerTls(CertificateView view, LiveCertificates live, Func<Da
         string use, string? serverName, ClientCertificateDemand asked, Action<ShownCertificate> shown, CancellationToken cancellation)
     {
         if (await view.WaitAsync(StartDeadline, cancellation).ConfigureAwait(false) is not { } snapshot) return null;
-        if (snapshot.Shown(use, serverName, now()) is not { } own) return null;
+        if (snapshot.Presented(use, serverName, now()) is not { } own) return null;
         IReadOnlyList<TlsCipherSuite> suites = own.Row.Ciphers is { } named && Platform.Current.ChoosesCiphers ? CipherNames.Parse(named, out _) : [];
         var options = new SslServerAuthenticationOptions
         {
@@ -91,7 +91,7 @@ public sealed class PeerTls(CertificateView view, LiveCertificates live, Func<Da
         var host = dial.Url.IdnHost.Trim('[', ']');
         ShownCertificate? seen = null;
         string? refusal = null;
-        var own = dial.ShowsCertificate ? snapshot.Shown(CertificateRow.ReplicationUse, null, now()) : null;
+        var own = dial.ShowsCertificate ? snapshot.Presented(CertificateRow.ReplicationUse, null, now()) : null;
         (X509Certificate2Collection Authorities, PublicRoots? PublicRoots) trusted =
             dial.Authority is { } only ? ([only], null) : TrustedBy(CertificateRow.ReplicationUse, snapshot);
         var ssl = new SslStream(plain, leaveInnerStreamOpen: false);

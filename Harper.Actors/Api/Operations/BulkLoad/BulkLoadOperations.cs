@@ -4,6 +4,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
 using Harper.Actors.Operations.Data;
+using Harper.Actors.Platforms;
 using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
 using Harper.Core.Outside;
@@ -93,8 +94,8 @@ public sealed class BulkLoadOperations : IOperationFamily
     private async Task<string> LoadFileAsync(OperationCall call, JobMemory memory, IJobProgress progress, CancellationToken stopping)
     {
         var (load, path) = LoadArguments.ParseFile(call);
-        var info = new FileInfo(path);
-        var source = string.Create(CultureInfo.InvariantCulture, $"{info.Length} bytes of {info.LastWriteTimeUtc:O}");
+        var info = FileVersion.Of(path).GetValueOrDefault();
+        var source = string.Create(CultureInfo.InvariantCulture, $"{info.Length} bytes of {info.WrittenUtc:O}");
         if (memory.Progress.IsWriting && memory.Progress.Source != source)
             throw OperationError.Bad($"The node was stopped after {memory.Progress.Loaded} records were loaded, and {path} has changed since: load it again with 'action': 'upsert'");
         memory.Remember(memory.Progress with { Source = source });

@@ -31,6 +31,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
 
     public Action<Utf8JsonWriter>? WriteConsensus { get; init; }
 
+    public Func<IEnumerable<string>> CertificateAlarms { get; init; } = () => [];
+
     public Func<IEnumerable<string>> OtherAlarms { get; init; } = () => [];
 
     internal Action<Utf8JsonWriter>? WriteSections { get; init; }
@@ -174,7 +176,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
     }
 
     private List<string> Alarms(MembershipSnapshot snapshot) =>
-        [.. ClockAlarms(snapshot), .. LinkReport.Alarms(snapshot.Plan, board), .. MessageAlarms(), .. TrimAlarms(snapshot.Settings.Self), .. OtherAlarms()];
+        [.. ClockAlarms(snapshot), .. LinkReport.Alarms(snapshot.Plan, board), .. MessageAlarms(), .. TrimAlarms(snapshot.Settings.Self),
+            .. CertificateAlarms(), .. OtherAlarms()];
 
     private IEnumerable<string> MessageAlarms() =>
         from peer in board.All

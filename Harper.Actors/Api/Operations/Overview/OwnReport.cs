@@ -44,7 +44,7 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
             StoredBytes: ofUsers.Sum(database => database.Statistics.Bytes),
             RecordsWritten: ofUsers.Sum(database => database.Statistics.Records),
             Quarantined: all.Values.Sum(database => database.Statistics.QuarantinedTransactions),
-            Alarms: [.. AlarmsOfNode(snapshot, certificate, now).Concat(all.Values.SelectMany(AlarmsOf)).GroupBy(alarm => alarm.Kind).SelectMany(Shorten)],
+            Alarms: [.. AlarmsOfNode(snapshot).Concat(all.Values.SelectMany(AlarmsOf)).GroupBy(alarm => alarm.Kind).SelectMany(Shorten)],
             Links: [.. snapshot.Plan.Peers.Values.Where(peer => !peer.IsFar).Select(peer => LinkWith(peer, all, now))],
             Copies: [.. all.Values.Select(database => CopyOf(database.Handle, now)).OfType<Copy>()],
             Certificate: certificate,
@@ -110,17 +110,17 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
     }
 
     private NodeCertificate? CertificateAt(double now) =>
-        certificates?.Current?.Shown(CertificateRow.ReplicationUse, null, DateTimeOffset.UnixEpoch.AddMilliseconds(now))?.Facts is { } facts
+        certificates?.Current?.Presented(CertificateRow.ReplicationUse, null, DateTimeOffset.UnixEpoch.AddMilliseconds(now))?.Facts is { } facts
             ? new NodeCertificate(facts.Serial, facts.Issuer, facts.ValidFrom.ToUnixTimeMilliseconds(), facts.ValidTo.ToUnixTimeMilliseconds())
             : null;
 
-    private IEnumerable<Alarm> AlarmsOfNode(MembershipSnapshot snapshot, NodeCertificate? certificate, double now)
+    private IEnumerable<Alarm> AlarmsOfNode(MembershipSnapshot snapshot)
     {
         foreach (var text in status.ClockAlarms(snapshot)) yield return new Alarm(PartStatus.Warning, "clock", text);
         foreach (var text in Cluster.LinkReport.Alarms(snapshot.Plan, board)) yield return new Alarm(PartStatus.Warning, "link", text);
         foreach (var text in status.OtherAlarms()) yield return new Alarm(PartStatus.Error, "node", text);
         foreach (var route in snapshot.Routes.Problems) yield return new Alarm(PartStatus.Warning, "route", $"A route is skipped: {route.Problem}");
-        if (certificate?.ValidTo < now) yield return new Alarm(PartStatus.Error, "certificate", "The certificate that this node shows to its peers has expired");
+        foreach (var text in status.CertificateAlarms()) yield return new Alarm(PartStatus.Error, "certificate", text);
         if (!new NodeStatus(databases).IsAvailable) yield return new Alarm(PartStatus.Warning, "availability", "Its availability is set to Unavailable");
     }
 
