@@ -77,6 +77,10 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     public ImmutableArray<QuarantinedTransaction> ReadQuarantine(int max) => Reading(() => engine.ReadQuarantine(max));
 
+    List<MissingBlob> IDatabaseEngine.ReadMissingBlobs(MissingBlob? after, int limit) => Reading(() => engine.ReadMissingBlobs(after, limit));
+
+    ImmutableDictionary<string, long> IDatabaseEngine.ReceivedBlobs(NodeName via) => engine.ReceivedBlobs(via);
+
     List<byte[]> IDatabaseEngine.ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => Reading(() => engine.ReadConflicts(tables, id, limit));
 
     Core.Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => engine.NotesOf(table);

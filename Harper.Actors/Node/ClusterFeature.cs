@@ -130,6 +130,7 @@ public sealed class ClusterFeature
         Consensus = new ConsensusFeature(View, new ControlDoor(View, parts.Certificates?.Tls.Live));
         AddAlarms(Consensus.Alarms);
         AddAlarms(() => EdgeReport.Alarms(View.Current.Plan, Board));
+        AddAlarms(() => InterruptionReport.Alarms(Board));
         Missed = new MissedChanges(View, parts.Clock);
         AddAlarms(Missed.Alarms);
         AddAlarms(() => _comparison?.Values?.Alarms() ?? []);

@@ -68,6 +68,8 @@ public sealed class ClusterNode : IAsyncDisposable
 
     public string Url => $"{(_options.Secure is null ? "ws" : "wss")}://{Name}:9933";
 
+    internal MemoryStoreFactory Stores => _options.Stores;
+
     internal TestCertificates Keys => _options.Secure!;
 
     /// <summary>Null: the node speaks no TLS.</summary>

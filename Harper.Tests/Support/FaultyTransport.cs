@@ -31,6 +31,9 @@ public sealed class TransportFaults
     /// <summary>What is sent vanishes, what is received still comes: half of the connection is dead.</summary>
     public bool HalfClosed { get; set; }
 
+    /// <summary>Each socket breaks within the message that takes it beyond so many received bytes.</summary>
+    public long ResetAfterBytes { get; set; } = long.MaxValue;
+
     /// <summary>The bytes that have come over the sockets which the node has dialled.</summary>
     public long Received => Interlocked.Read(ref _received);
 
@@ -121,6 +124,7 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
         private readonly ConcurrentDictionary<long, byte[]> _asked = new();
         private string? _database;
         private HeldReading? _held;
+        private long _received;
 
         public string Description => inner.Description;
 
@@ -155,6 +159,13 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
             }
             var message = await inner.ReceiveAsync(cancellation);
             faults.Count(message?.Length ?? 0);
+            _received += message?.Length ?? 0;
+            if (_received > faults.ResetAfterBytes)
+            {
+                await inner.DisposeAsync();
+                throw new PeerTransportException(PeerTransportFailure.Unreachable, "the connection was reset");
+            }
+
             if (Watched(message) is ControlFrame.HolderResponse response && _asked.TryRemove(response.RequestId, out var question))
                 faults.Answered?.Invoke(HolderQuestion.Read(question), question.Length + message!.Value.Length);
             if (message is { } came && faults.Hold is { IsReached: false } hold && hold.Takes(_database, came)) _held = hold;

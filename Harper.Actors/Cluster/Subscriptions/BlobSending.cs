@@ -12,7 +12,7 @@ namespace Harper.Actors.Subscriptions;
 /// Sends the contents of blobs to one peer, one blob after the other and a few pieces at a time, however long they are. Nodes of this system get them in
 /// batches, originals as BLOB_CHUNK (146).
 /// </summary>
-internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges changes, bool inBatches)
+internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges changes, bool inBatches, ResumedBlobs? resumed)
 {
     /// <summary>Without this code an original takes an error for a passing one, and its cursor stays before the record for ever.</summary>
     private const string Gone = "ENOENT";
@@ -28,6 +28,7 @@ internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges chan
     /// <summary>Equal contents have one name here. An original would keep one file for them too, and delete it with the first of their rows.</summary>
     private string? Add(string file, Stamp of)
     {
+        if (resumed?.OffsetOf(file) == BlobOffsets.Complete) return null;
         var isKnown = _files.Any(known => known.File == file);
         if (isKnown && inBatches) return null;
         var name = isKnown ? $"{file}-{_files.Count}" : file;
@@ -42,6 +43,7 @@ internal sealed class BlobSending(IDatabaseHandle database, OutgoingChanges chan
         using var view = database.OpenView();
         for (var bytes = 0; bytes < maxBytes && _files.TryPeek(out var next);)
         {
+            if (_offset == 0) _offset = resumed?.OffsetOf(next.File) ?? 0;
             var part = view.ReadBlob(next.File, _offset);
             var content = part?.Content ?? default;
             var isLast = part is not { } known || _offset + content.Length >= known.Length;

@@ -175,6 +175,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         var (selected, inData) = (read.Selected, dialect.StatesPositionsInData);
         _stated = dialect.Write(read, isWhole) ?? _stated;
         source.Changes.Flush(_output.Messages);
+        if (read.IsDrained) source.Resumed?.Forget();
         var records = 0;
         foreach (var transaction in selected.Send) records += transaction.Changes.Length;
         var gathers = dialect.Gathers && source.Confirmations is not { AreAwaited: true };

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Membership;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -26,7 +27,7 @@ internal readonly record struct PreparedRows(CopyChunkRead Chunk, bool MayHaveBl
 /// <param name="batchesContents">Contents of blobs travel within data messages.</param>
 internal sealed class SubscriptionOutput(SubscriptionSource source, bool batchesContents)
 {
-    private readonly BlobSending _blobs = new(source.Database, source.Changes, batchesContents);
+    private readonly BlobSending _blobs = new(source.Database, source.Changes, batchesContents, source.Resumed);
 
     public List<byte[]> Messages { get; } = [];
 
@@ -39,6 +40,13 @@ internal sealed class SubscriptionOutput(SubscriptionSource source, bool batches
     public bool HasContents => !_blobs.IsEmpty;
 
     public void Add(ControlFrame frame) => Messages.Add(ControlFrameCodec.Encode(frame));
+
+    /// <summary>Adds a piece of a content, unless the peer has it from an interrupted stream.</summary>
+    public void Add(BlobPiece piece)
+    {
+        var received = source.Resumed?.OffsetOf(piece.File) ?? 0;
+        if (received == 0 || piece.Offset + piece.Content.Length > received) source.Changes.AppendBlob(piece, Messages);
+    }
 
     public SubscriptionBatch Batch(double? position = null) => new([.. Messages], position);
 

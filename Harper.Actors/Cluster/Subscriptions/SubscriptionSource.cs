@@ -21,6 +21,9 @@ internal sealed record SubscriptionSource(NodeName Self, IDatabaseHandle Databas
     /// <summary>Says whether clients wait for the peer's confirmations. Their writes are sent without a pause.</summary>
     public PeerConfirmations? Confirmations { get; init; }
 
+    /// <summary>Null: every content is sent from its first byte.</summary>
+    public ResumedBlobs? Resumed { get; init; }
+
     /// <summary>Whether the peer gets decided changes from the log of the consensus.</summary>
     public Func<bool> PeerVotes { get; init; } = static () => false;
 

@@ -68,7 +68,7 @@ internal static class SubscriptionStream
         var messages = sending.Link?.Cut(batch.Messages) ?? batch.Messages;
         for (var i = 0; i < messages.Length; i++)
         {
-            var message = messages[i];
+            var message = sending.Link?.Parts.Shorten(messages[i]) ?? messages[i];
             var started = Stopwatch.GetTimestamp();
             var cost = ControlFrameCodec.IsControl(message) ? 0 : message.Length;
             if (cost > 0) await credit.UseAsync(cost, cancellation).ConfigureAwait(false);
@@ -83,6 +83,7 @@ internal static class SubscriptionStream
                 throw;
             }
 
+            sending.Link?.Parts.OnSent(message);
             progress.Blocked(Stopwatch.GetTimestamp() - started);
             bytes += message.Length;
             if (batch.CopiedRows > 0) progress.CopiedMessage(message.Length);

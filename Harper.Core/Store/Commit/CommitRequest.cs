@@ -215,7 +215,11 @@ public abstract record CommitRequest
     }
 
     /// <summary>Removes incomplete blobs that an earlier connection to the peer left behind. The peer sends them again.</summary>
-    public sealed record DropLooseBlobs(NodeName Via) : CommitRequest;
+    public sealed record DropLooseBlobs(NodeName Via) : CommitRequest
+    {
+        /// <summary>Contents that are named by their digest stay, because the peer resumes them.</summary>
+        internal bool KeepsResumable { get; init; }
+    }
 
     /// <inheritdoc cref="BlobReferences.Doubt"/>
     internal sealed record DoubtBlobs(ImmutableArray<string> Digests) : CommitRequest;

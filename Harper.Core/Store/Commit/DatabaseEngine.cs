@@ -190,6 +190,11 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         return found.DrainToImmutable();
     }
 
+    List<MissingBlob> IDatabaseEngine.ReadMissingBlobs(MissingBlob? after, int limit) =>
+        _statistics.MissingBlobsByTable.IsEmpty ? [] : [.. MissingBlob.Read(_state.Store, after).Take(limit)];
+
+    ImmutableDictionary<string, long> IDatabaseEngine.ReceivedBlobs(NodeName via) => _state.Blobs.Offsets.Of(via, isCopying: Positions.Copy is not null);
+
     List<byte[]> IDatabaseEngine.ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => KeptConflicts.Read(_state.Store, tables, id, limit);
 
     Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => _state.ById.GetValueOrDefault(table.Id)?.Keeping;
@@ -441,6 +446,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         {
             UnreadablePositions = _state.UnreadablePositions,
             HasBlobs = _state.Blobs.Any,
+            MissingBlobsByTable = _state.Blobs.References.CountMissing(),
             MergedChanges = _state.MergedChanges,
             Unlogged = _state.Unlogged,
             Undecided = _state.Undecided,

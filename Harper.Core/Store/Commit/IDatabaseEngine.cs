@@ -101,6 +101,12 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>Transactions that were set aside, oldest first (rule 24).</summary>
     ImmutableArray<QuarantinedTransaction> ReadQuarantine(int max);
 
+    /// <summary>One page, in the order of tables and digests.</summary>
+    internal List<MissingBlob> ReadMissingBlobs(MissingBlob? after, int limit) => [];
+
+    /// <inheritdoc cref="BlobOffsets.Of"/>
+    internal ImmutableDictionary<string, long> ReceivedBlobs(NodeName via) => ImmutableDictionary<string, long>.Empty;
+
     /// <inheritdoc cref="Conflicts.KeptConflicts.Read"/>
     internal List<byte[]> ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => [];
 
@@ -183,8 +189,11 @@ public sealed record EngineStatistics(
     /// <summary>True when rows may refer to blobs whose content is stored here.</summary>
     public bool HasBlobs { get; init; }
 
+    /// <summary>Table → how many contents its rows refer to that this node lacks. Complete tables have no entry.</summary>
+    internal ImmutableDictionary<TableName, long> MissingBlobsByTable { get; init; } = ImmutableDictionary<TableName, long>.Empty;
+
     /// <summary>The number of blob contents that rows refer to and that this node lacks.</summary>
-    internal long MissingBlobs { get; init; }
+    internal long MissingBlobs => MissingBlobsByTable.IsEmpty ? 0 : MissingBlobsByTable.Values.Sum();
 
     /// <summary>How many changes came by copies and comparisons since the start. The log does not show them.</summary>
     public long MergedChanges { get; init; }

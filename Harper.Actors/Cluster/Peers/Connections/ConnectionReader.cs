@@ -63,13 +63,16 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
                     message = Link.Unpack(message);
                 }
 
+                // A reference costs the sender only its own length in credit.
+                var bytes = message.Length;
+                if (Link is not null && ResumableParts.IsCached(message.Span)) message = Link.Resume.Parts.Resolve(message);
                 if (process is not null && !_hasTurn && process.IsLong(MessageParts.LengthOf(message.Span, FrameLimits.Default)))
                 {
                     await process.LongMessage.WaitAsync(cancellation).ConfigureAwait(false);
                     _hasTurn = true;
                 }
 
-                if (Decode(message) is { } inbound) return inbound;
+                if (Decode(message, bytes) is { } inbound) return inbound;
             }
 
             return End(await socket.Ended.WaitAsync(cancellation).ConfigureAwait(false));
@@ -81,6 +84,7 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
         }
         catch (OutOfMemoryException)
         {
+            Link?.Resume.Parts.Clear();
             return End(new PeerClose(PeerClose.Transient, "this node has no memory for what the peer sends: it is asked for again; give the node more memory"));
         }
         catch (PeerTransportException error)
@@ -126,7 +130,7 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
     }
 
     /// <summary>Null: the message is ignored.</summary>
-    private Inbound? Decode(ReadOnlyMemory<byte> message)
+    private Inbound? Decode(ReadOnlyMemory<byte> message, int bytes)
     {
         try
         {
@@ -140,12 +144,13 @@ internal sealed class ConnectionReader(IPeerSocket socket, IncomingChanges? chan
             if (changes is null) return null;
             _read.Clear();
             changes.Read(message, _read);
-            return Data([.. _read], message.Length);
+            Link?.Resume.IsWithinMessage = changes.IsPuttingTogether;
+            return Data([.. _read], bytes);
         }
         catch (FrameError error)
         {
             HasEnded = error.Code is not (FrameErrorCode.UnknownOrigin or FrameErrorCode.UnknownTable);
-            var notDecoded = new ReaderProtocol.NotDecoded(error.Code, error.Message, ControlFrameCodec.IsControl(message.Span) ? 0 : message.Length);
+            var notDecoded = new ReaderProtocol.NotDecoded(error.Code, error.Message, ControlFrameCodec.IsControl(message.Span) ? 0 : bytes);
             return new Inbound(notDecoded, HasRest: changes is { HasRest: true });
         }
     }

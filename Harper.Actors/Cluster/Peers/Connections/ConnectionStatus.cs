@@ -135,4 +135,5 @@ public sealed record ConnectionStatus
 /// <param name="SavedBytes">What compression has saved on this connection.</param>
 /// <param name="WindowBytes">Receiving from a far peer: how much it may have under way.</param>
 /// <param name="Rate">Sending: the limit that both ends have agreed on.</param>
-internal readonly record struct LinkFigures(long SavedBytes, long WindowBytes = 0, bool Packs = false, long Rate = 0);
+internal readonly record struct LinkFigures(
+    long SavedBytes, long WindowBytes = 0, bool Packs = false, long Rate = 0, Core.Links.LinkInterruptions? Interruptions = null);

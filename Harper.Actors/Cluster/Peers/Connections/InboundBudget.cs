@@ -3,7 +3,7 @@ namespace Harper.Actors.Peers;
 /// <summary>Bytes received from peers and not yet durable, of the whole process. Connections stop reading while it is used up.</summary>
 public sealed class InboundBudget(long limit)
 {
-    private long _used;
+    private long _used, _cached;
 
     public long Limit { get; } = limit;
 
@@ -23,4 +23,14 @@ public sealed class InboundBudget(long limit)
     public void Take(long bytes) => Interlocked.Add(ref _used, bytes);
 
     public void Return(long bytes) => Interlocked.Add(ref _used, -bytes);
+
+    /// <summary>Cached parts of interrupted messages have the same limit, but count apart, because they must not stop the readers.</summary>
+    internal bool TryCache(long bytes)
+    {
+        if (Interlocked.Add(ref _cached, bytes) <= Limit) return true;
+        Uncache(bytes);
+        return false;
+    }
+
+    internal void Uncache(long bytes) => Interlocked.Add(ref _cached, -bytes);
 }

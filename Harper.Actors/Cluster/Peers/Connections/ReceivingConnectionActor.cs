@@ -67,6 +67,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private readonly IncomingLink _link;
     private readonly LinkWindow _window;
     private LinkWish _wished;
+    private bool _hasRequested;
     private ReceivingState _state;
     private Action<ImmutableArray<ReceivingEffect.Apply>>? _apply;
     private string? _lastError;
@@ -82,7 +83,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
         _announced = new AnnouncedDatabases(services, connection.Peer, Self, Context.Parent, _log);
         _credit = new ByteCreditMeter(settings.InboundBytes);
-        _link = new IncomingLink(connection.Link ?? new PeerLink(), connection.Database.Name, settings.Compression);
+        _link = new IncomingLink(connection.Link ?? new PeerLink(), connection.Database.Name, settings.Compression, services.Budget);
         _window = new LinkWindow(settings.FarWindowBytes);
         _state = ReceivingState.Start(new ReceivingContext(
             services.Self, services.NodeId, connection.Peer, connection.Database.Name, connection.Receives, connection.StartTime,
@@ -183,6 +184,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
             case ReceivingEffect.Apply apply: _toApply.Add(apply); break;
             case ReceivingEffect.Send send:
                 if (send.Frame is ControlFrame.SubscriptionRequest) Grant();
+                if (send.Frame is ControlFrame.SubscriptionRequest { Entries.IsEmpty: false }) AskToResume();
                 Send(send.Frame);
                 break;
             case ReceivingEffect.AskTurn ask: _services.Coordinator.Tell(new SessionProtocol.AskTurn(ask.Copy)); break;
@@ -234,6 +236,14 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         Send(new ControlFrame.ByteCredit(_credit.Granted));
     }
 
+    private void AskToResume()
+    {
+        if (_state.Theirs?.Capabilities.Contains(WireCapabilities.Release5) != true) return;
+        var blobs = _connection.Database.Engine.ReceivedBlobs(_connection.Peer);
+        if (_link.Resume.Request(blobs, isFirstOfConnection: !_hasRequested) is { } resume) Send(resume);
+        _hasRequested = true;
+    }
+
     /// <summary>Tells the peer when it should send in another way. A near peer without options is never told anything.</summary>
     private void Wish()
     {
@@ -269,6 +279,8 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         if (_shell.IsClosing) return;
         FlushApply();
         _lastError = reason;
+        var isStalled = reason == ReceivingDeadlines.NoProgress;
+        if (isStalled || code == PeerClose.Abnormal) _link.Resume.Interruptions = _link.Resume.Interruptions.After(PeerLink.NowMs, reason, isStalled);
         _state = _state.Cut();
         _shell.Close(code, reason);
         Context.Parent.Tell(new ConnectionProtocol.Ended(
@@ -289,7 +301,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     private ConnectionStatus Status() => ReceivingStatus.Of(_state, _connection, _services.Clock.NowMs, _lastError) with
     {
-        Link = new LinkFigures(_link.SavedBytes, _window.IsFar && _credit.Granted > 0 ? _credit.Window : 0),
+        Link = new LinkFigures(_link.SavedBytes, _window.IsFar && _credit.Granted > 0 ? _credit.Window : 0, Interruptions: _link.Resume.Interruptions),
     };
 
     private void Tell() => Context.Parent.Tell(new ConnectionProtocol.StatusChanged(Status()));

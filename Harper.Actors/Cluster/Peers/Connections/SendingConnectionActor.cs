@@ -65,6 +65,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     private Routing.SuppliedTables? _supplied;
     private IActorRef? _subscription;
     private RecordServing? _records;
+    private ResumedBlobs? _resumed;
     private Core.Routing.DirectStream? _direct;
     private ImmutableHashSet<string> _toldRenamed = [];
     private bool _stopping;
@@ -122,6 +123,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             }
 
             if (frame.Frame is ControlFrame.LinkWished wished) _link.Hear(wished.Wish);
+            if (frame.Frame is ControlFrame.Resume resume) OnResume(resume);
             if (_stopping && (_early.Count > 0 || AsksForAddedTables(frame.Frame))) _early.Enqueue(frame.Frame);
             else On(new SendingEvent.FrameReceived(frame.Frame));
         });
@@ -297,14 +299,22 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         Self, success: result => SendingEvent.ClaimJudged.Of(claim.Reason, result),
         failure: _ => new SendingEvent.ClaimJudged(claim.Reason, null, Changed: false));
 
+    private void OnResume(ControlFrame.Resume resume)
+    {
+        _resumed = new ResumedBlobs(resume.Blobs);
+        if (resume.WantsParts) _link.Parts.OnRequested(resume.CachedParts);
+    }
+
     private void Start(SubscriptionWork work)
     {
         _changes.BeginStream();
+        _link.Parts.BeginStream();
         _direct = _database!.Streams?.Begin(_connection.Peer, work.Plan, _services.Self, work.Copy);
         var source = new SubscriptionSource(_services.Self, _database!, _changes, _services.Settings, static () => Environment.TickCount64)
         {
             IsSettled = () => _progress.IsSettled,
             LastHeard = _progress.LastHeard,
+            Resumed = _resumed,
             Confirmations = _services.Confirmations,
             PeerVotes = () => _services.Votes(_connection.Peer),
             Peer = _connection.Peer,

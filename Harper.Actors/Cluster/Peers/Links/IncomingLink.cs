@@ -5,11 +5,13 @@ using Harper.Core.Wire.Data;
 namespace Harper.Actors.Peers.Links;
 
 /// <summary>Unpacks the messages of one receiving connection. It reads slowly from a peer that does not keep the limit itself.</summary>
-internal sealed class IncomingLink(PeerLink link, DatabaseName database, LinkCompression configured)
+internal sealed class IncomingLink(PeerLink link, DatabaseName database, LinkCompression configured, InboundBudget budget)
 {
     private readonly PackedMessages _packer = new();
     private volatile bool _peerKeepsRate;
     private long _saved;
+
+    public ResumeState Resume { get; } = link.ResumeStateOf(database, budget);
 
     public LinkWish Wish => link.WishFor(database, configured);
 

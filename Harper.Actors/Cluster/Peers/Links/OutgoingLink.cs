@@ -23,6 +23,8 @@ internal sealed class OutgoingLink(PeerLink link, DatabaseName database, LinkCom
 
     public LinkWish Wish => link.WishFor(database, configured).And(_theirs.Item1);
 
+    public SentParts Parts { get; } = new();
+
     public bool Packs => _unpacks && Wish.Packs;
 
     public long SavedBytes => Interlocked.Read(ref _saved);
@@ -31,7 +33,8 @@ internal sealed class OutgoingLink(PeerLink link, DatabaseName database, LinkCom
 
     /// <summary>Under a limit long messages go in small parts, so that the peer sees progress and other databases get their turn.</summary>
     public ImmutableArray<byte[]> Cut(ImmutableArray<byte[]> messages) =>
-        _takesParts && Wish.Rate is > 0 and var rate
+        Parts.IsActive ? [.. ResumableParts.Cut(messages)]
+        : _takesParts && Wish.Rate is > 0 and var rate
             ? [.. messages.SelectMany(message => MessageParts.Finer(message, (int)Math.Clamp(rate, LeastPartBytes, MostPartBytes)))] : messages;
 
     /// <summary>Returns the message as it is sent, once the rate lets it pass.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Harper.Core.Identity;
 using Harper.Core.Links;
@@ -7,6 +8,7 @@ namespace Harper.Actors.Peers.Links;
 /// <summary>What all connections with one peer share: the operator's options and the rate. Its PeerActor sets the options, and any thread may use it.</summary>
 internal sealed class PeerLink
 {
+    private readonly ConcurrentDictionary<DatabaseName, ResumeState> _resuming = new();
     private volatile LinkOptions _options = LinkOptions.None;
 
     /// <summary>Milliseconds of a clock that never goes back.</summary>
@@ -18,6 +20,8 @@ internal sealed class PeerLink
 
     /// <summary>Holds back a peer that cannot be told the limit.</summary>
     public RateGate In { get; } = new();
+
+    public ResumeState ResumeStateOf(DatabaseName database, InboundBudget budget) => _resuming.GetOrAdd(database, _ => new ResumeState(budget));
 
     /// <summary>The database <c>system</c> is never limited, because removals and revocations must not wait behind a copy.</summary>
     public LinkWish WishFor(DatabaseName database, LinkCompression configured) =>

@@ -167,7 +167,7 @@ internal static class ReceivingData
         var peer = step.Context.Peer;
         if (received.Blob is { } piece)
         {
-            if (step.State.BlobAt == 0) step.Apply(new CommitRequest.DropLooseBlobs(peer), null);
+            if (step.State.BlobAt == 0) step.Apply(new CommitRequest.DropLooseBlobs(peer) { KeepsResumable = true }, null);
             step.BlobCame();
             step.Apply(new CommitRequest.LooseBlob(peer, piece), null, bytes);
             return;

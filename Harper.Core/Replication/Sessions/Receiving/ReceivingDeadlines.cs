@@ -5,6 +5,8 @@ namespace Harper.Core.Sessions;
 /// <summary>Decides what a receiving session does when time passes: one method for each deadline. A method that returns true has ended this tick.</summary>
 internal static class ReceivingDeadlines
 {
+    public const string NoProgress = "no progress although work is pending";
+
     public static void OnTick(ReceivingSteps step)
     {
         ReceivingConfirmations.TellOwed(step);
@@ -63,7 +65,7 @@ internal static class ReceivingDeadlines
         var deadline = step.Dialect.ProgressDeadline(deadlines);
         if (state.Phase == ReceivingPhase.Copying) deadline = Math.Min(deadline, deadlines.Copy);
         if (!isPending || idle <= deadline) return false;
-        step.Close(SessionClose.Resume("no progress although work is pending"));
+        step.Close(SessionClose.Resume(NoProgress));
         return true;
     }
 

@@ -28,4 +28,5 @@ public enum ControlCommand : byte
     HolderResponse = 195,
     Patience = 196,
     LinkWish = 197,
+    Resume = 233,
 }

@@ -149,6 +149,12 @@ public abstract record ControlFrame
     /// <summary>197, D to A, ours: how the dialler wants data to be sent from now on.</summary>
     internal sealed record LinkWished(Links.LinkWish Wish) : ControlFrame;
 
+    /// <summary>233, D to A, ours: what the dialler has of interrupted transfers. It precedes a subscription request.</summary>
+    /// <param name="Blobs">See <see cref="Commit.BlobOffsets.Of"/>.</param>
+    /// <param name="WantsParts">Long batches are to be sent as <see cref="Data.ResumableParts"/>.</param>
+    /// <param name="CachedParts">See <see cref="Data.PartIndex.Write"/>.</param>
+    internal sealed record Resume(ImmutableDictionary<string, long> Blobs, bool WantsParts, ReadOnlyMemory<byte> CachedParts) : ControlFrame;
+
     /// <summary>193, A to D, ours: the transaction of this stamp, which follows, belongs to a trace.</summary>
     /// <param name="Parent">A W3C <c>traceparent</c>.</param>
     public sealed record TraceParent(Stamp Stamp, string Parent) : ControlFrame;

@@ -46,6 +46,7 @@ internal static class ControlFrameReader
                 (Links.LinkCompression)Integer(ref reader, ref left, "the compression", 0, 2),
                 Integer(ref reader, ref left, "the rate", 0) is > 0 and var rate ? Math.Max(rate, Links.LinkOptions.LeastRate) : 0,
                 Integer(ref reader, ref left, "the distance", 0) > 0)),
+            ControlCommand.Resume => ResumeFrames.Read(ref reader, ref left),
             ControlCommand.TraceParent => Trace(ref reader, ref left),
             ControlCommand.HolderRequest => new HolderRequest(Integer(ref reader, ref left, "the request id"), Bytes(ref reader, ref left, "the question")),
             ControlCommand.HolderResponse => new HolderResponse(

@@ -21,6 +21,7 @@ internal static class ControlFrameWriter
             case PeerName name: PeerNameFrames.Write(to, name); break;
             case GetRecord request: RecordFrames.Write(to, request); break;
             case GetRecordResponse response: RecordFrames.Write(to, response); break;
+            case Resume resume: ResumeFrames.Write(to, resume); break;
             case BlobChunk chunk: RecordFrames.Write(to, chunk); break;
             case OperationRequest request:
                 to.Message(ControlCommand.OperationRequest, 1);

@@ -19,6 +19,9 @@ internal sealed class BlobContents(DatabaseState state)
     /// <summary>Longer pieces are cut, because a reader takes each piece into memory whole.</summary>
     private const int MaxPieceBytes = 256 * 1024;
 
+    /// <summary>How long an interrupted transfer can be resumed.</summary>
+    private const double ResumableMs = 24 * 3_600_000;
+
     private readonly Dictionary<(NodeName Via, string File), IncomingBlob> _incoming = [];
     private Dictionary<NodeName, AdoptedFiles> _adopted = [];
     private bool _sendersGoOn;
@@ -27,6 +30,8 @@ internal sealed class BlobContents(DatabaseState state)
     public bool Any { get; private set; }
 
     public BlobReferences References { get; } = new(state);
+
+    public BlobOffsets Offsets { get; } = new();
 
     /// <summary>Takes over from the state that ran out of memory, whose senders know nothing of that. Comes before <see cref="Load"/>.</summary>
     public void GoOnFrom(BlobContents former)
@@ -68,6 +73,17 @@ internal sealed class BlobContents(DatabaseState state)
     {
         var name = (via, piece.File);
         var known = _incoming.GetValueOrDefault(name);
+
+        // A digest names the same bytes in every transfer, so a sender may resume at any offset that has been reached.
+        var isResumable = BlobValue.IsDigest(piece.File);
+        if (isResumable && known is { Digest: not null }) return new CommitResult.Applied(true);
+        if (isResumable && known is not null && piece.Offset < known.Length && piece.Error is null)
+        {
+            var repeated = known.Length - piece.Offset;
+            if (repeated > piece.Content.Length) return new CommitResult.Applied(true);
+            piece = piece with { Offset = known.Length, Content = piece.Content[(int)repeated..] };
+        }
+
         if (piece.Offset == 0)
         {
             Drop(group, name);
@@ -93,6 +109,15 @@ internal sealed class BlobContents(DatabaseState state)
         }
 
         if (piece.IsLast) known.End();
+        if (isResumable && piece.IsLast && known.Digest != piece.File)
+        {
+            // The sender's copy is damaged. The content counts as missing, so that other peers are asked.
+            Drop(group, name);
+            return new CommitResult.Applied(false);
+        }
+
+        known.ActiveAt = group.Now;
+        if (isResumable) Offsets.Set(name, piece.IsLast ? BlobOffsets.Complete : known.Length);
         if (piece.Offset == 0 || piece.IsLast)
         {
             var loose = new ByteBuilder(64).Text(via.Value).Text(piece.File).Byte(piece.IsLast ? (byte)1 : (byte)0);
@@ -112,11 +137,24 @@ internal sealed class BlobContents(DatabaseState state)
     }
 
     /// <summary>Drops everything incomplete of a sender that begins again or is gone.</summary>
-    public CommitResult DropAll(CommitGroup group, NodeName via)
+    public CommitResult DropAll(CommitGroup group, NodeName via, bool keepsResumable)
     {
-        foreach (var name in _incoming.Keys.Where(name => name.Via == via).ToList()) Drop(group, name);
+        foreach (var name in _incoming.Keys.Where(name => name.Via == via).ToList())
+            if (!keepsResumable || !BlobValue.IsDigest(name.File)) Drop(group, name);
+        DropAbandoned(group);
         _adopted.Remove(via);
         return HeldBlobs.DropLoose(group, via);
+    }
+
+    /// <summary>Drops the transfers that nobody has resumed, as when the row has come from another peer.</summary>
+    public void DropAbandoned(CommitGroup group)
+    {
+        if (group.Positions.Copy is null) Offsets.ForgetCopied();
+        foreach (var (name, blob) in _incoming.Where(each => BlobValue.IsDigest(each.Key.File)).ToList())
+        {
+            blob.ActiveAt ??= group.Now;
+            if (group.Now - blob.ActiveAt > ResumableMs) Drop(group, name);
+        }
     }
 
     /// <summary>
@@ -161,6 +199,8 @@ internal sealed class BlobContents(DatabaseState state)
         {
             if (file != digest) (_adopted.GetValueOrDefault(via) ?? (_adopted[via] = new())).Add(file, digest);
             _incoming.Remove((via, file));
+            Offsets.Remove((via, file));
+            if (file == digest && group.Positions.Copy?.Source == via) Offsets.OnCopied((via, file));
             group.Batch.Delete(Family.Blobs, BlobKeys.LooseKey(came.Id));
             if (References.Renew(digest) is null) References.Add(digest, came.Id, came.Length);
             else BlobKeys.RemoveContent(group.Batch, came.Id);
@@ -175,6 +215,7 @@ internal sealed class BlobContents(DatabaseState state)
     private void Drop(CommitGroup group, (NodeName, string) name)
     {
         if (!_incoming.Remove(name, out var gone)) return;
+        Offsets.Remove(name);
         BlobKeys.RemoveContent(group.Batch, gone.Id);
         group.Batch.Delete(Family.Blobs, BlobKeys.LooseKey(gone.Id));
         gone.Dispose();

@@ -55,5 +55,7 @@ internal static class BlobKeys
 
     public static byte[] TableKey(int table, string digest) => new ByteBuilder(40).Bytes(TablePrefix(table)).Bytes(Convert.FromHexString(digest)).Written.ToArray();
 
+    public static int TableOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[1..]);
+
     public static string DigestOfTable(ReadOnlySpan<byte> key) => Convert.ToHexStringLower(key[5..]);
 }

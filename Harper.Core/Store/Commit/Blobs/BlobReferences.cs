@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -19,6 +21,12 @@ internal sealed class BlobReferences(DatabaseState state)
     private readonly Dictionary<(int Table, string Digest), long> _tables = [];
     private readonly HashSet<string> _doubted = [];
 
+    /// <summary>The damaged contents that this group removes. The store still shows them.</summary>
+    private readonly HashSet<string> _forgotten = [];
+
+    /// <summary>Table → how many of its contents are a <see cref="MissingBlob"/>.</summary>
+    private readonly Dictionary<int, long> _missing = [];
+
     /// <summary>Digest → until when the content waits for its row.</summary>
     private Dictionary<string, double> _awaited = [];
 
@@ -34,8 +42,17 @@ internal sealed class BlobReferences(DatabaseState state)
 
     public void GoOnFrom(BlobReferences former) => _awaited = former._awaited;
 
+    public ImmutableDictionary<TableName, long> CountMissing()
+    {
+        var counts = ImmutableDictionary<TableName, long>.Empty;
+        foreach (var (id, count) in _missing)
+            if (state.ById.GetValueOrDefault(id) is { IsDropped: false } table) counts = counts.SetItem(table.Name, count);
+        return counts;
+    }
+
     public void Load()
     {
+        foreach (var (table, count) in MissingBlob.Read(state.Store, after: null).CountBy(blob => blob.Table)) _missing[table] = count;
         using var cursor = state.Store.Cursor(Family.Blobs);
         for (cursor.Seek(BlobKeys.ReleasedPrefix); cursor.Valid && cursor.Key.StartsWith(BlobKeys.ReleasedPrefix); cursor.Next())
         {
@@ -45,8 +62,11 @@ internal sealed class BlobReferences(DatabaseState state)
     }
 
     /// <summary>Notes a new content. Rows may have come ahead of it.</summary>
-    public void Add(string digest, Guid id, long length) =>
+    public void Add(string digest, Guid id, long length)
+    {
         _changed[digest] = new KnownBlob(id, length, state.ById.Keys.Append(Quarantine).Sum(table => ReferencesOf(table, digest)), 0);
+        Recount(_missing.Keys, digest);
+    }
 
     public void Await(string digest, double now) => _awaited[digest] = now + AwaitedMs;
 
@@ -117,6 +137,7 @@ internal sealed class BlobReferences(DatabaseState state)
         if (_doubted.Count > 0) ForgetDamaged(group);
         (_left, _cleanUpTo) = ((false, _left.Now), null);
         if (_changed.Count > 0 || _tables.Count > 0) WriteCounts(group);
+        _forgotten.Clear();
     }
 
     /// <summary>Counts the references of the quarantine anew. Subtracting those of one entry is not safe, because earlier versions left some out.</summary>
@@ -131,8 +152,31 @@ internal sealed class BlobReferences(DatabaseState state)
     private void ForgetDamaged(CommitGroup group)
     {
         foreach (var digest in _doubted)
-            if (Stored(digest) is { References: > 0 } blob && blob.ForgetIfDamaged(digest, state.Store, group.Batch)) _changed.Remove(digest);
+        {
+            if (Stored(digest) is not { References: > 0 } blob || !blob.ForgetIfDamaged(digest, state.Store, group.Batch)) continue;
+            _changed.Remove(digest);
+            _forgotten.Add(digest);
+            Recount(state.ById.Keys, digest);
+        }
+
         _doubted.Clear();
+    }
+
+    /// <summary>Has the end of the group look at the references to a content that has come or gone.</summary>
+    private void Recount(IEnumerable<int> tables, string digest)
+    {
+        foreach (var table in tables)
+            if (ReferencesOf(table, digest) is > 0 and var references) _tables[(table, digest)] = references;
+    }
+
+    private void UpdateMissing(int table, string digest, long references)
+    {
+        var was = _missing.ContainsKey(table) && StoredReferences(table, digest) > 0 && Stored(digest) is null;
+        var isMissing = references > 0 && (_forgotten.Contains(digest) || Find(digest) is null);
+        if (was == isMissing) return;
+        var count = _missing.GetValueOrDefault(table) + (isMissing ? 1 : -1);
+        if (count > 0) _missing[table] = count;
+        else _missing.Remove(table);
     }
 
     private void WriteCounts(CommitGroup group)
@@ -154,6 +198,7 @@ internal sealed class BlobReferences(DatabaseState state)
 
         foreach (var ((table, digest), references) in _tables)
         {
+            if (table != Quarantine) UpdateMissing(table, digest, references);
             var key = BlobKeys.TableKey(table, digest);
             if (references > 0) group.Batch.Put(Family.Blobs, key, value.Clear().Number(references).Written);
             else group.Batch.Delete(Family.Blobs, key);
@@ -206,9 +251,11 @@ internal sealed class BlobReferences(DatabaseState state)
         if (difference > 0) _awaited.Remove(digest);
     }
 
-    private long ReferencesOf(int table, string digest)
+    private long ReferencesOf(int table, string digest) =>
+        _tables.TryGetValue((table, digest), out var references) ? references : StoredReferences(table, digest);
+
+    private long StoredReferences(int table, string digest)
     {
-        if (_tables.TryGetValue((table, digest), out var references)) return references;
         var value = new ByteBuilder(16);
         return state.Store.TryGet(Family.Blobs, BlobKeys.TableKey(table, digest), value) ? new ByteParser(value.Written).Number() : 0;
     }

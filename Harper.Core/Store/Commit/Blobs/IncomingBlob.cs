@@ -12,6 +12,9 @@ internal sealed class IncomingBlob(Guid id) : IDisposable
 
     public long Length { get; private set; }
 
+    /// <summary>When the last piece came; null: before the state was reloaded.</summary>
+    public double? ActiveAt { get; set; }
+
     /// <summary>The SHA-256 of the content once it is complete; null before.</summary>
     public string? Digest { get; private set; }
 

@@ -92,7 +92,7 @@ internal static class CopyResolution
             return new CommitResult.Rejected(CommitRejection.ConditionFailed, $"Table '{compared.Name}' was replaced during the comparison: compare again");
         var changes = request.IsAsked ? request.Changes : [.. request.Changes.Where(copied => !IsThinned(group, copied.Change.Table))];
         var completed = 0L;
-        if (group.State.Blobs.Any)
+        if (group.State.Blobs.Any || changes.Any(copied => Values.BlobValue.Files(copied.Change.Value) is not null))
         {
             var via = BlobContents.Compared(request.From);
             changes = [.. changes.Select(copied => copied with { Change = group.State.Blobs.Adopt(group, via, copied.Change) })];

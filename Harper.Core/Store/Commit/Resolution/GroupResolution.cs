@@ -68,7 +68,7 @@ internal static class GroupResolution
         CommitRequest.LooseBlob { IsAwaited: true } blob => group.State.Blobs.Keep(group, blob.Via, blob.Piece),
         CommitRequest.LooseBlob blob => group.State.Blobs.Take(group, blob.IsCompared ? BlobContents.Compared(blob.Via) : blob.Via, blob.Piece),
         CommitRequest.DoubtBlobs doubted => group.State.Blobs.References.Doubt(doubted.Digests),
-        CommitRequest.DropLooseBlobs drop => group.State.Blobs.DropAll(group, drop.Via),
+        CommitRequest.DropLooseBlobs drop => group.State.Blobs.DropAll(group, drop.Via, drop.KeepsResumable),
         CommitRequest.BlobRows rows => CopyResolution.Resolve(group, rows),
         CommitRequest.HeldBlob blob => HeldBlobs.Keep(group, blob.Piece),
         CommitRequest.Held held => QuarantineResolution.Resolve(group, held),

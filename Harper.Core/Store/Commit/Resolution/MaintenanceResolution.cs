@@ -84,6 +84,7 @@ internal static class MaintenanceResolution
     public static CommitResult Trim(CommitGroup group, CommitRequest.TrimLog request)
     {
         group.State.Blobs.References.Clean(request.UpTo);
+        group.State.Blobs.DropAbandoned(group);
         RepeatedChanges.OnTrimmed(group, request.UpTo);
         using var cursor = group.State.Store.Cursor(Family.Log);
         var floor = group.Positions.Floor;

@@ -65,7 +65,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
             var passing = transaction.Changes.RemoveAll(change =>
                 change.Kind == ChangeKind.Message || !LocalTables.MayPass(view.Catalog, change.Table, copied));
             if ((passing.IsEmpty && !transaction.Changes.IsEmpty) || transaction.Stamp.Version <= plan.Since) continue;
-            foreach (var piece in view.ReadBlobs(transaction.Stamp).Concat(view.ReadContents(transaction))) _changes.AppendBlob(piece, Output.Messages);
+            foreach (var piece in view.ReadBlobs(transaction.Stamp).Concat(view.ReadContents(transaction))) Output.Add(piece);
             _changes.AppendHeld(held with { Entry = held.Entry with { Transaction = transaction with { Changes = passing } } }, Output.Messages);
         }
 
@@ -163,7 +163,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         // Each goes by itself, because the hub judges a change by the row that the one before has left.
         foreach (var given in _filtered!.GivenAway(view, stretch, plan.Filter))
         {
-            foreach (var piece in view.ReadContents(new Transaction(given.Stamp, null, [given.Logged.Change]))) _changes.AppendBlob(piece, Output.Messages);
+            foreach (var piece in view.ReadContents(new Transaction(given.Stamp, null, [given.Logged.Change]))) Output.Add(piece);
             _changes.AppendFiltered([given], null, view.Catalog, Output.Messages);
         }
 
@@ -175,6 +175,6 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     {
         if (!_changes.CarriesHeld || !transaction.Changes.Any(static change => change.Held == HeldKind.Blobs)) return;
         using var view = _database.OpenView();
-        foreach (var piece in view.ReadBlobs(transaction.Stamp)) _changes.AppendBlob(piece, Output.Messages);
+        foreach (var piece in view.ReadBlobs(transaction.Stamp)) Output.Add(piece);
     }
 }
