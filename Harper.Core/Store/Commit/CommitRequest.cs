@@ -128,6 +128,9 @@ public abstract record CommitRequest
 
         /// <summary>The rows that the source has sent, in order, if some of them are committed separately; null: those of <see cref="Changes"/>.</summary>
         internal List<(TableName Table, Keys.RecordKey Key)>? SentKeys { get; init; }
+
+        /// <summary>A table in which the source has found no row.</summary>
+        internal TableName? EmptyTable { get; init; }
     }
 
     /// <summary>Rows of a copy that refer to blobs. They are merged once the content is here, which <paramref name="Via"/> sent under its own names.</summary>

@@ -287,6 +287,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
 
     private CommitOutcome InPieces(CommitRequest request, bool outOfMemory, double now)
     {
+        if (!outOfMemory && request is CommitRequest.CopyChunk or CommitRequest.CopyComplete) return AfterSweeping(request, now);
         if (request is not CommitRequest.Remote { Transaction.Changes.Length: > 1 } whole) return new CommitOutcome([CommitStep.Refusal(_state.Settings, outOfMemory)], [], false);
         var rest = new Stack<CommitRequest.Remote>(CommitStep.Halves(whole));
         var logged = ImmutableArray.CreateBuilder<LoggedTransaction>();
@@ -309,6 +310,25 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         }
 
         return new CommitOutcome([new CommitResult.Applied(changed)], logged.ToImmutable(), schemaChanged);
+    }
+
+    /// <summary>Commits a part of a copy after deleting, in batches, the rows that it shows to be gone.</summary>
+    private CommitOutcome AfterSweeping(CommitRequest request, double now)
+    {
+        var all = new CommitOutcome([], [], false);
+        do Run(new CopySweep.Batch(request));
+        while (all.Results is [CommitResult.Applied { Changed: true }]);
+        if (all.Results is [CommitResult.Applied]) Run(request);
+        return all;
+
+        void Run(CommitRequest next)
+        {
+            var step = new CommitStep([next], 1);
+            var isDone = TryWrite(step, now) && step.Done == 1;
+            var outcome = step.Outcome();
+            var result = isDone ? outcome.Results[0] : CommitStep.Refusal(_state.Settings, outOfMemory: true);
+            all = new CommitOutcome([result], all.Logged.AddRange(outcome.Logged), all.SchemaChanged || outcome.SchemaChanged);
+        }
     }
 
     /// <summary>Returns false when there was not enough memory; nothing was written then.</summary>

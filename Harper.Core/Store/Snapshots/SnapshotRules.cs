@@ -50,13 +50,14 @@ internal static class SnapshotRules
 
     /// <summary>
     /// Whether Raft entries must wait for the end of a full copy that contains them. Applied on top of the copy, an old entry would bring back
-    /// rows whose tombstones the source has purged. A node that has begun with the entries continues with them until a snapshot replaces its rows.
+    /// rows whose tombstones the source has purged. A node that is past those deletes continues with the entries until a snapshot replaces its rows.
     /// </summary>
     public static bool DefersRaftEntries(ReplicationPositions positions, NodeName origin)
     {
         if (positions.Copy is not { } copy) return false;
         var applied = positions.Through.GetValueOrDefault(origin);
         if (applied >= copy.Vector.GetValueOrDefault(origin)) return false;
+        if (applied < copy.Purges?.PurgedTo.GetValueOrDefault(origin) || positions.SetBackAt is not null) return true;
         return copy.Table == AfterAllTables || (applied == 0 && positions.IsFirstCopyRunning);
     }
 

@@ -45,6 +45,12 @@ public sealed record CopyCursor(
     /// </summary>
     public bool IsBehindClaim { get; init; }
 
+    /// <summary>Null if the source runs an earlier release. Not stored, because the source reports it again when the copy resumes.</summary>
+    internal PurgeState? Purges { get; init; }
+
+    /// <summary>An operator has asked for the copy. Not stored.</summary>
+    internal bool IsResync { get; init; }
+
     /// <summary>Why a source of this copy lacks rows itself.</summary>
     internal MissingCause SourceLacks { get; init; }
 

@@ -59,6 +59,25 @@ public static class SetBack
         SetBackAt = null, PeerIncarnations = positions.PeerIncarnations.RemoveRange(positions.PeerIncarnations.Where(peer => peer.Value == Incarnations.Void).Select(peer => peer.Key)),
     };
 
+    /// <summary>For each origin, the version up to which a row that a copy lacks was deleted. Empty: the copy deletes nothing (rule 22).</summary>
+    internal static ImmutableDictionary<NodeName, double> SweptBy(ReplicationPositions positions, CopyCursor copy)
+    {
+        // A copy of an original has no vector, and one of new rows or new tables tells nothing about older rows.
+        if (copy.SourceIncarnation == Incarnations.OfOriginal || copy.Since is not null || copy.IsPartial || !copy.ShowsDeletes) return [];
+        var restoredAt = positions.SetBackAt ?? positions.SeededAt ?? 0;
+        var missed = copy.Purges?.MissedBy(positions, copy.Source).ToImmutableDictionary() ?? [];
+        var swept = ImmutableDictionary<NodeName, double>.Empty;
+        foreach (var (origin, version) in copy.Vector)
+        {
+            var upTo = Math.Min(version, Math.Max(restoredAt, missed.GetValueOrDefault(origin)));
+            // The vector of a stale source includes its own lost writes.
+            if (origin == copy.Source && copy.Purges is { IsStale: true } stale) upTo = Math.Min(upTo, stale.PurgedTo.GetValueOrDefault(origin));
+            if (upTo > 0) swept = swept.Add(origin, upTo);
+        }
+
+        return swept;
+    }
+
     /// <summary>
     /// Whether a peer with this vector has received every change that made the row. If that peer has neither the row nor a tombstone, the row was deleted, and
     /// every member has confirmed the deletion.

@@ -89,6 +89,21 @@ public sealed class SetBackSpecs : IDisposable
         Assert.Equal("id=k3 x=3", _database.Read("k3"));
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 25_007)]
+    public void A_large_table_should_be_emptied_in_batches_if_it_is_empty_and_complete_at_the_source(bool isComplete, long left)
+    {
+        _database.Receive(A, 550, 506, [.. Enumerable.Range(0, 25_000).Select(key => Put($"many{key}"))]);
+        var copy = Cursor(null) with { Purges = new([], isComplete ? TableFilter.All : TableFilter.None, TableFilter.All) };
+        var commits = _database.Engine.Counts.Commits;
+
+        _database.Commit<CommitResult.Applied>(new CommitRequest.CopyChunk([], copy) { EmptyTable = TestDatabase.Dogs });
+
+        Assert.Equal(left, _database.Engine.Counts.Rows[TestDatabase.Dogs]);
+        Assert.Equal(isComplete, _database.Engine.Counts.Commits > commits + 2);
+    }
+
     [Fact]
     public void Peers_known_from_before_should_be_copied_from_and_empty_newcomers_not()
     {

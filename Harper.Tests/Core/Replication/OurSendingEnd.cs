@@ -22,7 +22,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     private readonly OutgoingChanges _outgoing = new(
         node.Self, session.Receiver.Kind == PeerKind.Ours, session.Receiver.Kind == PeerKind.Ours,
         held: session.Network.RowsBetween(node, session.Receiver) is not null)
-    { SkipsMessages = session.Receiver is SimulatedNode { KnowsMessages: false }, CarriesPatience = node.PutsOffSyncs };
+    { SkipsMessages = session.Receiver is SimulatedNode { KnowsMessages: false }, CarriesPatience = node.PutsOffSyncs, CarriesEmptyTables = true };
     private readonly SubscriptionProgress _progress = new();
     private readonly Queue<byte[]> _unsent = new();
     private readonly SuppliedTables? _supplied = session.Network.SuppliedTo(session.Receiver, node);

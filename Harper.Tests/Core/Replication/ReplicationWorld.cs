@@ -10,6 +10,7 @@ using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Verification;
 using Harper.Tests.Core.Convergence;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Core.Replication;
@@ -242,6 +243,43 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         });
         foreach (var session in Sessions.ToList()) session.Close("stopped");
         foreach (var (node, backup) in _nodes.Zip(backups)) node.Restore(backup);
+    }
+
+    /// <summary>Tables are emptied and their tombstones purged. Then one node goes back to a backup that still has the rows.</summary>
+    /// <param name="isRestore">False: its disk is rolled back, so the node does not know.</param>
+    /// <returns>Counts the deleted rows of the eventually consistent tables that any node has.</returns>
+    public Func<long> GoBackAfterPurge(bool isRestore)
+    {
+        TableName[] queues = Schemas is null ? [new("first_queue"), new("waiting")] : [];
+        foreach (var queue in queues) Make(_nodes[0], queue);
+        Change(_nodes[0], WriteMode.Put);
+        var node = _nodes[Chance.Next(_nodes.Count)];
+        var backup = node.Backup();
+        Schemas?.DeleteAllRows();
+        Change(_nodes[Chance.Next(_nodes.Count)], WriteMode.Delete);
+        foreach (var each in _nodes)
+        {
+            each.Enqueue(new CommitRequest.Settle(each.Engine.Positions.Confirmed.Values.DefaultIfEmpty().Min()), _ => { });
+            each.Trim(each.Engine.Positions.Head);
+            each.CommitSome(int.MaxValue);
+        }
+
+        Cut("stopped", session => session.Receiver == node || session.Sender == node);
+        if (isRestore) node.Restore(backup);
+        else node.SetBack(backup);
+        return () => _nodes.Sum(each => queues.Sum(queue => each.Engine.Counts.Rows.GetValueOrDefault(queue)));
+
+        void Change(SimulatedNode writer, WriteMode mode)
+        {
+            foreach (var queue in queues)
+            {
+                var writes = Enumerable.Range(0, 5).Select(key => Declaring.Put(queue.Value, $"k{key}") with { Mode = mode });
+                writer.Enqueue(new CommitRequest.Local([.. writes], "me"), _ => { });
+            }
+
+            Assert.True(Converges(out var why), why);
+            Pass(3000, () => false);
+        }
     }
 
     public bool Converges(out string why)

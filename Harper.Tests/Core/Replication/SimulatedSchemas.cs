@@ -26,6 +26,7 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     /// <summary>What a node shows that has exactly the decisions up to a version.</summary>
     private readonly Dictionary<double, string> _moments = new() { [0] = "" };
     private readonly HashSet<string> _notes = [], _reusedKeys = [];
+    private readonly Dictionary<string, long> _sharded = [];
     private DatabaseSchema _schema = DatabaseSchema.None;
     private Rewrite? _rewrite;
     private int _counter;
@@ -37,23 +38,43 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     /// <summary>False: the writes of a node may be lost, so the ordinary table is left out.</summary>
     public bool WritesOrdinary { get; init; } = true;
 
+    /// <summary>Sharded tables are created too, and each node writes to the newest that it knows.</summary>
+    public bool CreatesSharded { get; set; }
+
+    /// <summary>Writes to sharded tables that were refused because they could have overtaken the declaration.</summary>
+    public int RefusedEarly { get; private set; }
+
     public bool HasLast(SimulatedNode node) =>
         node.Engine.Positions is { IsFirstCopyRunning: false } has && has.Through.GetValueOrDefault(_leader.Last.Origin) == _leader.Last.Version;
 
     public void Step(SimulatedNode node)
     {
         CheckMoment(node);
+        if (CreatesSharded) nodes.ForEach(WriteSharded);
         if (WritesOrdinary && chance.Next(4) == 0) WriteOrdinary(node);
         if (nodes.Where(HasLast).OrderBy(_ => chance.Next()).FirstOrDefault() is not { } leader) return;
         leader.CommitSome(int.MaxValue);
         if (!HasLast(leader)) return;
         var name = Names[chance.Next(Names.Length)];
         if (_rewrite is { } rewrite && chance.Next(3) > 0) GoOn(leader, rewrite);
+        else if (CreatesSharded && chance.Next(3) == 0) CreateSharded(leader);
         else if (WritesOrdinary && chance.Next(12) == 0) AlterOrdinary(leader);
         else if (WritesOrdinary && chance.Next(6) == 0) ReuseName(leader);
         else if (_schema.Table(name) is not { } table) Create(leader, name);
         else if (chance.Next(3) > 0) Write(leader, table);
         else Alter(leader, table);
+    }
+
+    /// <summary>Also abandons a rewrite, which deletes the declaration of its stage.</summary>
+    public void DeleteAllRows()
+    {
+        var leader = nodes.First(HasLast);
+        if (_rewrite is not null) Commit(leader, null, [SchemaRow.EndOf(_rewrite.Stage)], () => _rewrite = null);
+        foreach (var (name, rows) in _rows.ToList())
+        {
+            var deletes = rows.Keys.Select(key => Declaring.Put(name, key) with { Mode = WriteMode.Delete });
+            Commit(leader, null, deletes, () => _rows[name] = rows.Clear());
+        }
     }
 
     public string? Differences()
@@ -62,6 +83,9 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
         foreach (var node in nodes)
         {
             if (Shown(node) is var shown && shown != wanted) return $"{node.Self} has\n{shown}\nand should have\n{wanted}";
+            if (_rewrite is null && node.Engine.Catalog.Hidden.Count > 2) return $"{node.Self} keeps a stage that has ended";
+            foreach (var (name, count) in _sharded)
+                if (node.Engine.Counts.Rows.GetValueOrDefault(new(name)) != count) return $"{node.Self} lacks rows of {name}";
             var reused = node.Engine.Counts.Rows.GetValueOrDefault(new(Reused));
             if (_reusedKeys.Count > 0 && reused != _reusedKeys.Count) return $"{node.Self} has {reused} of {_reusedKeys.Count} rows under the reused name";
             if (_schema.Table(Ordinary) is not { } notes) continue;
@@ -89,10 +113,10 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     private static string Line(TableDeclaration table, IEnumerable<string> rows) =>
         $"{table.Name}({string.Join(',', table.Columns.Select(column => column.Name))}): {string.Join("; ", rows)}";
 
-    private static string Shown(SimulatedNode node)
+    private string Shown(SimulatedNode node)
     {
         using var view = node.OpenView();
-        var agreed = view.Catalog.Tables.Values.Where(table => table.Name.Value is not ("t" or Ordinary)
+        var agreed = view.Catalog.Tables.Values.Where(table => table.Name.Value is not ("t" or Ordinary) && table.Residency is null
             && table is not { Name.Value: Reused, Declaration: null });
         return string.Join('\n', agreed.Select(Table).Order(StringComparer.Ordinal));
 
@@ -234,6 +258,21 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
         schema => schema.Table(Ordinary) is { } notes ? schema.RenameColumn(Ordinary, notes.Columns[1].Name, $"n{++_counter}", text => text)
             : schema.With(Declaring.Indexed(Declaring.Table(Ordinary, "n"), "n") with { Placement = TablePlacement.Ordinary }),
         [], () => { });
+
+    private void CreateSharded(SimulatedNode leader)
+    {
+        var table = Declaring.Table($"sharded{++_counter}") with { Placement = new(IsByCluster: false, """{"replicateTo":9}""") };
+        Commit(leader, schema => schema.With(table), [], () => _sharded[table.Name] = 0);
+    }
+
+    private void WriteSharded(SimulatedNode node)
+    {
+        if (_sharded.Keys.LastOrDefault(name => node.Engine.Catalog.Schema.Table(name) is not null) is not { } table) return;
+        var result = CommitAt(node, new CommitRequest.Local([Declaring.Put(table, $"k{++_counter}")], "me"));
+        Assert.True(result is CommitResult.Written or CommitResult.Rejected { Reason: CommitRejection.Overloaded }, $"{result}");
+        if (result is CommitResult.Written) _sharded[table]++;
+        else RefusedEarly++;
+    }
 
     private void WriteOrdinary(SimulatedNode node)
     {

@@ -97,6 +97,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             services.Self, capabilities.Contains(WireCapabilities.Batches), capabilities.Contains(WireCapabilities.Parts), held: capabilities.Contains(WireCapabilities.Held))
         {
             CarriesTraces = capabilities.Contains(WireCapabilities.Traces), CarriesPatience = capabilities.Contains(WireCapabilities.Patience),
+            CarriesEmptyTables = capabilities.Contains(WireCapabilities.Release5),
             SkipsMessages = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Messages),
             LacksSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Schemas),
             LacksTableRenames = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.TableRenames),

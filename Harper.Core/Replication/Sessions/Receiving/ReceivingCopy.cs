@@ -71,6 +71,7 @@ internal static class ReceivingCopy
 
         var cursor = step.Copying.Resumes is { } cut && start?.StartTime == cut.StartPosition ? Resumed(step, cut, vector) : Fresh(step, start, vector);
         if (start?.Source?.Lacks > cursor.SourceLacks) cursor = cursor with { SourceLacks = start.Source.Lacks };
+        cursor = cursor with { Purges = start?.Source?.Purges, IsResync = step.Copying.IsResync };
         var measure = CopyMeasure.From(new CopyBeginning(moment.Now, cursor.Rows, cursor.Bytes), start?.Source?.Records);
         step.CopyBegins();
         step.Copying = step.Copying with { Stage = CopyStage.Running, Cursor = cursor, LastRow = null, Resumes = null, Measure = measure, Snapshot = null };
@@ -125,6 +126,14 @@ internal static class ReceivingCopy
         step.Copying = step.Copying with { Cursor = cursor, LastRow = last, Measure = measure, Snapshot = null };
         ReceivingFigures.OnRows(step, changes.Count, bytes, dropped, setAside);
         step.Apply(new CommitRequest.CopyChunk(changes.DrainToImmutable(), cursor) { AskedAt = step.Copying.AskedAt, SentKeys = sentKeys }, null, bytes);
+    }
+
+    /// <summary>The cursor stays where it is, so a resumed copy reports the table again.</summary>
+    public static void OnEmptyTable(ReceivingSteps step, TableName table)
+    {
+        if (step.State is not { TakesRows: true, Copying.Cursor: { } cursor }) return;
+        if (Intake.Passes(step.Context, step.Moment.Catalog, table))
+            step.Apply(new CommitRequest.CopyChunk([], cursor) { EmptyTable = table }, null);
     }
 
     public static void OnSnapshot(ReceivingSteps step, Snapshots.SnapshotProgress progress, long bytes)

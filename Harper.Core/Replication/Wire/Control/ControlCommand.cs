@@ -28,5 +28,6 @@ public enum ControlCommand : byte
     HolderResponse = 195,
     Patience = 196,
     LinkWish = 197,
+    EmptyTable = 230,
     Resume = 233,
 }

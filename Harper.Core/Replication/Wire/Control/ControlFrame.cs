@@ -130,6 +130,9 @@ public abstract record ControlFrame
     /// <param name="Source">Ours: what the source fixed before it reads its rows (rule 21); null from originals.</param>
     public sealed record CopyStart(double StartTime, int OrderVersion, CopySource? Source = null) : ControlFrame;
 
+    /// <summary>230, A to D, ours: the running copy has reached this table, and has no row of it.</summary>
+    internal sealed record EmptyTable(TableName Table) : ControlFrame;
+
     /// <summary>149, A to D: all rows of the copy were sent.</summary>
     /// <param name="Head">Ours: the newest position of the source's log when it had read the last row. Only when the receiver has applied the log up to there
     /// does it hold whole transactions (rule 23).</param>

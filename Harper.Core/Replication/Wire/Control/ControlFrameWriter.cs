@@ -16,6 +16,10 @@ internal static class ControlFrameWriter
             case SubscriptionRequest request: SubscriptionFrames.Write(to, request); break;
             case SubscriptionUpdate update: SubscriptionFrames.Write(to, update); break;
             case CopyStart start: SubscriptionFrames.Write(to, start); break;
+            case EmptyTable empty:
+                to.Message(ControlCommand.EmptyTable, 1);
+                to.Text(empty.Table.Value);
+                break;
             case TableFixedStructure structure: SchemaFrames.Write(to, structure); break;
             case DbSchema schema: SchemaFrames.Write(to, schema); break;
             case PeerName name: PeerNameFrames.Write(to, name); break;

@@ -53,6 +53,9 @@ public sealed record CopySource(
     /// back far enough or because it may now send more tables than before.
     /// </summary>
     public int? Answers { get; init; }
+
+    /// <summary>Null from releases before 0.5.0.</summary>
+    internal Positions.PurgeState? Purges { get; init; }
 }
 
 /// <summary>The record in an answer to a request for one record (134).</summary>

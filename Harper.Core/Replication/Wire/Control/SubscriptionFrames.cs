@@ -86,7 +86,8 @@ internal static class SubscriptionFrames
         to.Integer(frame.OrderVersion);
         if (frame.Source is null) return;
         var lacksRows = frame.Source.Lacks != MissingCause.None;
-        to.Map((lacksRows ? 4 : 3) + (frame.Source.Records is null ? 0 : 1) + (frame.Source.IsPartial ? 2 : 0) + (frame.Source.Answers is null ? 0 : 1));
+        to.Map((lacksRows ? 4 : 3) + (frame.Source.Records is null ? 0 : 1) + (frame.Source.IsPartial ? 2 : 0) + (frame.Source.Answers is null ? 0 : 1)
+            + (frame.Source.Purges is null ? 0 : 1));
         to.Text("vector");
         ControlFrameWriter.Vector(to, frame.Source.Vector);
         to.Text("floor");
@@ -101,6 +102,17 @@ internal static class SubscriptionFrames
             ControlFrameWriter.Filter(to, only);
         }
         if (frame.Source.Answers is { } answers) to.Member("answers", answers);
+        if (frame.Source.Purges is not { } purges) return;
+        to.Text("purges");
+        to.Map(5);
+        to.Member("acknowledged", purges.IsAcknowledged);
+        to.Member("stale", purges.IsStale);
+        to.Text("vector");
+        ControlFrameWriter.Vector(to, purges.PurgedTo);
+        to.Text("complete");
+        ControlFrameWriter.Filter(to, purges.Complete);
+        to.Text("stages");
+        ControlFrameWriter.Filter(to, purges.Stages);
     }
 
     public static CopyComplete CopyComplete(ref ControlReader reader, ref int left)
@@ -199,6 +211,7 @@ internal static class SubscriptionFrames
         long? records = null;
         TableFilter? only = null;
         int? answers = null;
+        PurgeState? purges = null;
         for (var count = reader.MapHeader("the source of a copy"); count > 0; count--)
         {
             var member = reader.MapKey();
@@ -213,11 +226,33 @@ internal static class SubscriptionFrames
                 // This source does not name the tables of its partial copy, so none counts as copied for sure.
                 case "partial": only ??= reader.Boolean(member) ? TableFilter.None : null; break;
                 case "only": only = Filter(ref reader, member); break;
+                case "purges": purges = Purges(ref reader); break;
                 case "answers": answers = (int)reader.Integer(member, 0, int.MaxValue); break;
                 default: reader.Skip(); break;
             }
         }
-        return new CopySource(vector, floor, incarnation, records) { Only = only, Lacks = lacks, Answers = answers };
+        return new CopySource(vector, floor, incarnation, records) { Only = only, Lacks = lacks, Answers = answers, Purges = purges };
+    }
+
+    private static PurgeState Purges(ref ControlReader reader)
+    {
+        var purges = new PurgeState([], Complete: TableFilter.None, Stages: TableFilter.All);
+        for (var count = reader.MapHeader("the purges of a source"); count > 0; count--)
+        {
+            var member = reader.MapKey();
+            if (reader.TakeAbsent()) continue;
+            switch (member)
+            {
+                case "acknowledged": purges = purges with { IsAcknowledged = reader.Boolean(member) }; break;
+                case "stale": purges = purges with { IsStale = reader.Boolean(member) }; break;
+                case "vector": purges = purges with { PurgedTo = Vector(ref reader, member) }; break;
+                case "complete": purges = purges with { Complete = Filter(ref reader, member) }; break;
+                case "stages": purges = purges with { Stages = Filter(ref reader, member) }; break;
+                default: reader.Skip(); break;
+            }
+        }
+
+        return purges;
     }
 
     private static void Write(ControlWriter to, SubscriptionEntry entry)

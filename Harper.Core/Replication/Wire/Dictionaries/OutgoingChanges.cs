@@ -202,6 +202,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     /// <summary>Both sides announced <see cref="WireCapabilities.Patience"/>.</summary>
     public bool CarriesPatience { get; init; }
 
+    /// <summary>The peer understands <see cref="ControlFrame.EmptyTable"/>.</summary>
+    internal bool CarriesEmptyTables { get; init; }
+
     /// <summary>Adds PATIENCE to the messages if the peer was told otherwise, or may have been by a stream that was stopped.</summary>
     public void TellPatience(Sessions.SendingPace pace, List<byte[]> messages)
     {

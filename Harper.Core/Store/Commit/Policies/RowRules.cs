@@ -87,16 +87,8 @@ internal abstract class RowRules
     {
     }
 
-    /// <summary>Removes the rows up to a key, which the source of a copy lacks, as far as that source once had them.</summary>
-    public virtual void Sweep(
-        CommitGroup group, IStoreCursor rows, TableState table, ReadOnlySpan<byte> before, ImmutableDictionary<NodeName, double> vector, double setBackAt)
-    {
-        for (; rows.Valid && rows.Key.SequenceCompareTo(before) < 0; rows.Next())
-        {
-            var row = group.Find(table, new RecordKey(rows.Key[StoreKeys.TablePrefix..].ToArray()));
-            if (row.Current is { } current && SetBack.IsKnown(current, vector, setBackAt)) group.Replace(row, null);
-        }
-    }
+    /// <summary>Whether each node stores a row for every key, so that an absent row can mean a deleted one.</summary>
+    public virtual bool HasEveryKey => true;
 
     /// <summary>Removes tombstones and evicted rows, and folds counters. Returns the number of rows.</summary>
     public abstract long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most);

@@ -141,6 +141,7 @@ internal static class CopyResolution
         List<(PendingRow Row, Stamp Stamp)>? unique = null;
         (PendingRow? Row, Row? Own) merging = default;
         var mayCross = fromOriginal && group.Positions.CopiedTo.ContainsKey(source);
+        var purged = fromOriginal ? null : PurgedRows.In(group, source, copy, compared);
         if (changes.Any(static copied => copied.Change.Table == Schema.HiddenTables.Schema)) TableRenames.Apply(group, changes);
         for (var i = 0; i < changes.Length; i++)
         {
@@ -167,7 +168,7 @@ internal static class CopyResolution
                     if (table.Definition.DroppedUpTo is > 0 and var dropped && stamp.Version <= dropped) continue;
                     if (copy is not null && TableRenames.IsRenamedSince(table.Definition, copy)) continue;
                     var row = group.Find(table, copied.Change.Key);
-                    if (UndecidedWrite.LeavesOut(group, row, stamp)) continue;
+                    if (UndecidedWrite.LeavesOut(group, row, stamp) || purged?.WouldResurrect(row, copied) == true) continue;
                     var before = row.Current;
 
                     // A row of a copy may have begun in the chunk before.
@@ -287,7 +288,7 @@ internal static class CopyResolution
         group.MustSync |= !group.State.Settings.Sync;
         group.State.TakenSums = [];
         if (cursor.IsPartial) return OfAddedTables(group, request);
-        CopySweep.End(group, cursor);
+        CopySweep.End(group, request);
         foreach (var (origin, version) in cursor.Vector) group.State.Shares = group.State.Shares.Relayed(origin, version);
 
         // True when a peer reported lost changes of this node during the copy. Only a copy that begins after the report is sure to bring them.

@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
@@ -9,80 +11,147 @@ using Harper.Core.Transactions;
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// Deletes rows during a copy into a database that was set back (restored from a backup, or mended). Any other copy deletes nothing (rule 22). A row that the
+/// Deletes rows during a copy into a database that was restored, repaired or rolled back. Any other copy deletes nothing (rule 22). A row that the
 /// source once had and has no more was deleted since, and would otherwise come back on all nodes. The rows here are read beside the copy, in the same order of
 /// keys.
 /// </summary>
-internal static class CopySweep
+internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDictionary<NodeName, double> vector)
 {
+    private const int MaxRows = 10_000, MaxBytes = 16 << 20;
+
+    private readonly ByteBuilder _key = new(64);
+    private long _rows, _bytes;
+
+    private bool IsFull => _rows >= MaxRows || _bytes >= MaxBytes;
+
     /// <summary>Deletes such rows up to the end of this chunk, before its rows are merged.</summary>
+    /// <exception cref="TooMuchAtOnceException">The engine must commit a <see cref="Batch"/> first.</exception>
     public static void Run(CommitGroup group, CommitRequest.CopyChunk request)
     {
-        if ((group.Positions.SetBackAt ?? group.Positions.SeededAt) is not { } setBackAt || !Covers(request.Cursor)) return;
-        var state = group.State;
-        var (before, last) = (state.LastCopied, state.LastCopied ?? Place(group.Positions.Copy));
+        SweepWhole(group, request);
+        var (state, before) = (group.State, group.State.LastCopied);
         group.OnUndo(() => state.LastCopied = before);
-        if (request is { IsStart: true } or { Cursor: { Table: null, Rows: 0 }, Changes.IsEmpty: true }) last = Place(request.Cursor);
-        using var rows = state.Store.Cursor(Family.Rows);
-        var key = new ByteBuilder(64);
-        TableState? table = null;
-        foreach (var (name, at) in request.SentKeys ?? KeysOf(request.Changes))
-        {
-            if (name == Schema.HiddenTables.Schema) continue;
-            if (last is { } same && same.Table == name && same.Key == at) continue;
-            if (last is { } other && other.Table != name) RemoveAfter(group, request.Cursor, other, setBackAt);
-            if (table?.Name != name && state.Tables.TryGetValue(name, out table))
-            {
-                StoreKeys.Row(key.Clear(), table.Id, last is { } seen && seen.Table == name ? seen.Key.Span : default);
-                Seek(rows, key);
-            }
-
-            last = (name, at);
-            if (table is null) continue;
-            StoreKeys.Row(key.Clear(), table.Id, at.Span);
-            table.Rules.Sweep(group, rows, table, key.Written, VectorOf(request.Cursor, name), setBackAt);
-            if (rows.Valid && rows.Key.SequenceEqual(key.Written)) rows.Next();
-        }
-
-        state.LastCopied = last;
+        var last = request.SentKeys?.FindLast(IsWalked) ?? KeysOf(Backwards(request.Changes)).FirstOrDefault(IsWalked);
+        state.LastCopied = last.Table == default ? PlaceBefore(group, request) : (last.Table, new RecordKey(last.Key.Span.ToArray()));
     }
+
+    /// <summary>Deletes such rows behind the last copied one, at the end of the copy.</summary>
+    public static void End(CommitGroup group, CommitRequest.CopyComplete request) => SweepWhole(group, request);
+
+    public static CommitResult Resolve(CommitGroup group, Batch batch) => new CommitResult.Applied(Sweep(group, batch.Of) is { IsFull: true });
 
     public static IEnumerable<(TableName Table, RecordKey Key)> KeysOf(IEnumerable<CopiedChange> changes) =>
         changes.Where(copied => copied.Change.Kind != ChangeKind.Message).Select(copied => (copied.Change.Table, copied.Change.Key));
 
-    /// <summary>Deletes such rows behind the last copied one, at the end of the copy.</summary>
-    public static void End(CommitGroup group, CopyCursor cursor)
+    private static void SweepWhole(CommitGroup group, CommitRequest request)
     {
-        if ((group.Positions.SetBackAt ?? group.Positions.SeededAt) is not { } setBackAt || !Covers(cursor)) return;
-        if ((group.State.LastCopied ?? Place(group.Positions.Copy)) is { } last) RemoveAfter(group, cursor, last, setBackAt);
+        // The sweep reads the store, which lacks the rows that this group has logged.
+        if (Sweep(group, request) is { } sweep && (sweep.IsFull || (request is CommitRequest.CopyChunk { IsStart: true } && group.Logged.Count > 0)))
+            throw new TooMuchAtOnceException();
     }
 
-    /// <summary>
-    /// Whether the copy shows which rows are gone. A copy of an original has no vector, and one of new rows or new tables tells nothing about older rows.
-    /// </summary>
-    private static bool Covers(CopyCursor cursor) => cursor.SourceIncarnation != Incarnations.OfOriginal && cursor.Since is null && !cursor.IsPartial;
+    /// <summary>Null: this copy deletes nothing.</summary>
+    private static CopySweep? Sweep(CommitGroup group, CommitRequest request)
+    {
+        var chunk = request as CommitRequest.CopyChunk;
+        var copy = chunk?.Cursor ?? ((CommitRequest.CopyComplete)request).Cursor;
+        if (SetBack.SweptBy(group.Positions, copy) is not { IsEmpty: false } vector) return null;
+        var sweep = new CopySweep(group, copy, vector);
+        using var rows = group.State.Store.Cursor(Family.Rows);
+        if (chunk is null) sweep.Finish(rows);
+        else if (chunk.EmptyTable is { } empty) sweep.RemoveAfter(rows, (empty, default));
+        else sweep.RemoveBetween(rows, chunk);
+        return sweep;
+    }
+
+    private static IEnumerable<CopiedChange> Backwards(ImmutableArray<CopiedChange> changes)
+    {
+        for (var i = changes.Length - 1; i >= 0; i--) yield return changes[i];
+    }
+
+    private static bool IsWalked((TableName Table, RecordKey Key) row) => row.Table != HiddenTables.Schema;
+
+    private static (TableName Table, RecordKey Key)? PlaceBefore(CommitGroup group, CommitRequest.CopyChunk? request) =>
+        request is { IsStart: true } or { Cursor: { Table: null, Rows: 0 }, Changes.IsEmpty: true }
+            ? Place(request.Cursor)
+            : group.State.LastCopied ?? Place(group.Positions.Copy);
 
     private static (TableName Table, RecordKey Key)? Place(CopyCursor? copy) => copy is { Table: { } table } ? (table, copy.After) : null;
 
-    private static void RemoveAfter(CommitGroup group, CopyCursor cursor, (TableName Table, RecordKey Key) last, double setBackAt)
+    private void RemoveBetween(IStoreCursor rows, CommitRequest.CopyChunk request)
     {
-        if (!group.State.Tables.TryGetValue(last.Table, out var table)) return;
-        using var rows = group.State.Store.Cursor(Family.Rows);
-        var key = new ByteBuilder(64);
-        StoreKeys.Row(key, table.Id, last.Key.Span);
-        Seek(rows, key);
-        table.Rules.Sweep(group, rows, table, StoreKeys.After(StoreKeys.Table(table.Id)), VectorOf(cursor, last.Table), setBackAt);
+        var last = PlaceBefore(group, request);
+        TableState? table = null;
+        foreach (var sent in (request.SentKeys ?? KeysOf(request.Changes)).Where(IsWalked))
+        {
+            if (last == sent) continue;
+            if (last is { } other && other.Table != sent.Table) RemoveAfter(rows, other);
+            if (table?.Name != sent.Table) table = Seek(rows, last?.Table == sent.Table ? last.Value : (sent.Table, default));
+            last = sent;
+            if (table is null) continue;
+            StoreKeys.Row(_key.Clear(), table.Id, sent.Key.Span);
+            RemoveBefore(rows, table, _key.Written);
+            if (rows.Valid && rows.Key.SequenceEqual(_key.Written)) rows.Next();
+        }
     }
 
-    /// <summary>Moves to the first row behind the key.</summary>
-    private static void Seek(IStoreCursor rows, ByteBuilder key)
+    private void Finish(IStoreCursor rows)
     {
-        rows.Seek(key.Written);
-        if (rows.Valid && key.Length > StoreKeys.TablePrefix && rows.Key.SequenceEqual(key.Written)) rows.Next();
+        if (PlaceBefore(group, null) is { } last) RemoveAfter(rows, last);
+
+        // Only the declarations of stages are ever deleted. One that stayed could overlay its table with old write intents.
+        foreach (var declared in group.State.Schema.Declared.Values.OfType<TableDeclaration>())
+        {
+            if (declared.StagedAs is not { } stage || copy.Purges?.HasStage(new TableName(stage)) != false) continue;
+            var row = group.Find(group.State.Tables[HiddenTables.Schema], KeyCodec.FromText(declared.RowKey));
+            if (WasDeleted(row.Current, VectorOf(new TableName(stage)))) group.Replace(row, null);
+        }
     }
+
+    private void RemoveAfter(IStoreCursor rows, (TableName Table, RecordKey Key) last)
+    {
+        if (Seek(rows, last) is { } table) RemoveBefore(rows, table, StoreKeys.After(StoreKeys.Table(table.Id)));
+    }
+
+    /// <summary>Moves to the first row behind the key. Null: the copy does not show which rows of this table were deleted.</summary>
+    private TableState? Seek(IStoreCursor rows, (TableName Table, RecordKey Key) after)
+    {
+        if (group.State.Tables.GetValueOrDefault(after.Table) is not { Rules.HasEveryKey: true, IsSchema: false } table) return null;
+        // The source may have the rows under another name.
+        var movedAt = Math.Max(table.Definition.RenamedAt, table.Definition.Declaration?.Life.SwappedAt ?? 0);
+        if (movedAt > 0 && movedAt > Agreement.AgreedOrigin.LatestIn(copy.Vector)) return null;
+        var isFiltered = group.Positions.RowFilters.GetValueOrDefault(copy.Source)?.Tables.Contains(HiddenTables.TargetOf(after.Table)) == true;
+        if (isFiltered || copy.Purges?.Complete.Allows(after.Table) == false) return null;
+        StoreKeys.Row(_key.Clear(), table.Id, after.Key.Span);
+        rows.Seek(_key.Written);
+        if (rows.Valid && _key.Length > StoreKeys.TablePrefix && rows.Key.SequenceEqual(_key.Written)) rows.Next();
+        return table;
+    }
+
+    private void RemoveBefore(IStoreCursor rows, TableState table, ReadOnlySpan<byte> end)
+    {
+        ImmutableDictionary<NodeName, double>? known = null;
+        for (; !IsFull && rows.Valid && rows.Key.SequenceCompareTo(end) < 0; rows.Next())
+        {
+            // The group holds every row that it is asked for, so rows that stay are judged without it.
+            if (!WasDeleted(RowCodec.Read(rows.Value.ToArray(), table.Shapes), known ??= VectorOf(table.Name))) continue;
+            var row = group.Find(table, new RecordKey(rows.Key[StoreKeys.TablePrefix..].ToArray()));
+            if (!WasDeleted(row.Current, known)) continue;
+            group.Replace(row, null);
+            group.State.NoteUnlogged(table.Name);
+            _rows++;
+            _bytes += rows.Value.Length;
+        }
+    }
+
+    private static bool WasDeleted(Row? row, ImmutableDictionary<NodeName, double> known) =>
+        row is not null && SetBack.IsKnown(row, known, double.PositiveInfinity);
 
     /// <summary>Returns the vector without origins of which the source lacks changes to this table.</summary>
-    private static ImmutableDictionary<NodeName, double> VectorOf(CopyCursor cursor, TableName table) =>
-        cursor.Covers.IsEmpty && cursor.Copied.Allows(table) ? cursor.Vector
-        : cursor.Vector.RemoveRange(cursor.Vector.Keys.Where(origin => !cursor.Brought(origin).Allows(table)));
+    private ImmutableDictionary<NodeName, double> VectorOf(TableName table) =>
+        copy.Covers.IsEmpty && copy.Copied.Allows(table) ? vector
+        : vector.RemoveRange(vector.Keys.Where(origin => !copy.Brought(origin).Allows(table)));
+
+    /// <summary>Deletes some of the rows that a request would delete, so that a large table needs bounded memory.</summary>
+    internal sealed record Batch(CommitRequest Of) : CommitRequest;
 }

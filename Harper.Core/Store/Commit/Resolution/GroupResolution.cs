@@ -60,6 +60,7 @@ internal static class GroupResolution
         CommitRequest.Remote remote => RemoteResolution.Resolve(group, remote),
         CommitRequest.Draft draft => DraftResolution.Resolve(group, draft),
         CommitRequest.CopyChunk chunk => CopyResolution.Resolve(group, chunk),
+        CopySweep.Batch batch => CopySweep.Resolve(group, batch),
         CommitRequest.MergeRows rows => CopyResolution.Resolve(group, rows),
         CommitRequest.FilteredRows rows => Edges.EdgeResolution.Resolve(group, rows),
         CommitRequest.CopyComplete complete => CopyResolution.Resolve(group, complete),

@@ -112,11 +112,7 @@ internal sealed class RoutedRowRules : RowRules
     public override void OnRemoved(CommitGroup group, PendingRow row) =>
         group.State.DroppedKeys.Note(row.Table.Id, row.Key, group.State.Commits + 1, group.Now);
 
-    /// <summary>Removes nothing, because the source of a copy has only its own share.</summary>
-    public override void Sweep(
-        CommitGroup group, IStoreCursor rows, TableState table, ReadOnlySpan<byte> before, ImmutableDictionary<NodeName, double> vector, double setBackAt)
-    {
-    }
+    public override bool HasEveryKey => false;
 
     /// <summary>A confirmation does not say that a node has the rows, so the table's keeper sets a further limit (rule 45).</summary>
     public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)

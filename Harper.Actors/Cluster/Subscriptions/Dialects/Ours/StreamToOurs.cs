@@ -30,6 +30,9 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     /// <summary>After which position an edge looks for rows that it has given away; null: it need not, or has done so.</summary>
     private double? _givenAfter = GivenAfter(work);
 
+    /// <summary>The last table of which the copy has sent a row, perhaps before it was interrupted.</summary>
+    private TableName? _tableWithRows = work.Copy?.Start.Table;
+
     public override bool SendsContentsFirst => true;
 
     public override bool StatesPositionsInData => false;
@@ -43,7 +46,15 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var (positions, catalog) = (_database.Engine.Positions, _database.Engine.Catalog);
         var copied = RoutedShare.Copied(plan.Filter, catalog);
         var rows = _database.Engine.Statistics.Rows.Where(table => LocalTables.MayPass(catalog, table.Key, copied)).Sum(table => table.Value);
-        return new CopySource(plan.Vector, positions.Floor, positions.Incarnation, rows) { Only = plan.Only, Lacks = plan.Lacks, Answers = plan.Answers };
+        // The tombstones of node records are never purged.
+        var purges = Source.Peer is { } peer && !_database.Name.IsSystem ? PurgeState.Of(positions, catalog, Source.Self, peer) : null;
+        return new CopySource(plan.Vector, positions.Floor, positions.Incarnation, rows)
+        {
+            Only = plan.Only,
+            Lacks = plan.Lacks,
+            Answers = plan.Answers,
+            Purges = purges,
+        };
     }
 
     /// <summary>The transactions that were set aside here go first, with the contents of their blobs (rule 24).</summary>
@@ -81,6 +92,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var chunk = CopyWalk.Next(
             view, place, tables, _filtered?.Over(form, view) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since, plan.Pages);
         chunk = _filtered?.Bounded(chunk, place) ?? chunk;
+        if (_changes.CarriesEmptyTables) AnnounceIfEmpty(chunk);
         if (Work.Plan.Rows?.Edge == Source.Peer) Source.Supplied?.NoteCopied(chunk, view.Catalog);
         return chunk;
     }
@@ -151,6 +163,14 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var schema = new ControlFrame.DbSchema(tables, _database.Name);
         _changes.Flush(Output.Messages);
         Output.Add(Source.Supplied?.Announced(schema, catalog) ?? schema);
+    }
+
+    /// <summary>A copy also omits tables for other reasons, so the receiver cannot infer that one is empty (rule 22).</summary>
+    private void AnnounceIfEmpty(CopyChunkRead chunk)
+    {
+        if (chunk is not { Table: { } table, Range: null, WantsPage: false }) return;
+        if (!chunk.Changes.IsEmpty) _tableWithRows = table;
+        if (table != _tableWithRows && chunk.Place?.Table != table) Output.Add(new ControlFrame.EmptyTable(table));
     }
 
     private static double? GivenAfter(SubscriptionWork work) => work is { Plan.OnlyOrigin: not null, Copy.Only: null } ? work.Plan.OwnStart : null;

@@ -80,6 +80,7 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
     public override void OnFrame(ReceivingSteps step, ControlFrame frame)
     {
         if (frame is ControlFrame.Patience patience) ReceivingConfirmations.OnPatience(step, patience);
+        else if (frame is ControlFrame.EmptyTable empty) ReceivingCopy.OnEmptyTable(step, empty.Table);
         // Contents of blobs come in batches here, so the bytes of this message only go back to the budgets.
         else if (frame is ControlFrame.BlobChunk chunk) step.Apply(null, null, chunk.Bytes.Length);
     }

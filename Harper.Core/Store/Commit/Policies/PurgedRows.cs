@@ -1,0 +1,43 @@
+using Harper.Core.Identity;
+using Harper.Core.Positions;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Keeps a full copy or a consistency check from resurrecting a row whose tombstone this node has purged (rule 22). A healthy peer may still
+/// repair a lost row of an eventually consistent table. No peer overrules Raft.
+/// </summary>
+internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
+{
+    /// <summary>Null: nothing was purged here, or the rows come by another path.</summary>
+    public static PurgedRows? In(CommitGroup group, NodeName source, CopyCursor? copy, CommitRequest.MergeRows? compared)
+    {
+        // A replica that has lost rows cannot tell them from deleted ones.
+        if (new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore) return null;
+        if (group.Positions.Settled.IsEmpty || (copy is null && compared is null)) return null;
+        if (copy is not null)
+        {
+            // With resync_database, an operator says that this node is the one that has lost rows.
+            var isStale = copy.Purges is { IsStale: true } || PurgeState.IsRolledBack(group.Positions, source, copy.Vector);
+            return copy.IsResync && !isStale ? null : new(group, isStale);
+        }
+
+        // A peer leaves out the origins for which it cannot vouch, so those do not count as behind.
+        return new(group, compared!.Taken is { } taken && PurgeState.IsRolledBack(group.Positions, source, group.Positions.Through.SetItems(taken)));
+    }
+
+    public bool WouldResurrect(PendingRow row, in CopiedChange copied)
+    {
+        if (row.Current is not null || copied.Change.Kind == ChangeKind.Delete) return false;
+        var (table, stamp, positions) = (row.Table.Definition, copied.Stamp, group.Positions);
+        if (!(isSourceStale || table.IsAgreed) || stamp.Version > positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
+
+        // Of the declarations, only those of stages are ever deleted.
+        var subject = SchemaRow.SubjectOf(table.Name, row.Key);
+        if (row.Table.IsSchema && !HiddenTables.IsStage(subject.Value)) return false;
+        var isComplete = row.Table.Rules.HasEveryKey && table is { IsThinned: false, WasDroppedAlone: false } && positions.Since is null;
+        return isComplete && positions.CoveredOf(stamp.Origin).Allows(subject) && !RepeatedChanges.IsSetAside(group, stamp);
+    }
+}

@@ -1,0 +1,57 @@
+using System.Collections.Immutable;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Positions;
+
+/// <summary>What the source of a full copy reports, so that the receiver can tell which absent rows were deleted (rule 22).</summary>
+/// <param name="PurgedTo">For each origin, the version up to which the source may have purged tombstones.</param>
+/// <param name="Complete">The tables from which only replicated deletes have removed rows.</param>
+/// <param name="Stages">Names the staging tables that still exist, or allows all if there are too many.</param>
+internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo, TableFilter Complete, TableFilter Stages)
+{
+    /// <summary>The receiver had acknowledged the purged deletes. If it lacks them now, it was rolled back.</summary>
+    public bool IsAcknowledged { get; init; }
+
+    /// <summary>The source was restored or rolled back, and may still have rows that the cluster has deleted.</summary>
+    public bool IsStale { get; init; }
+
+    public static PurgeState Of(ReplicationPositions positions, DatabaseCatalog catalog, NodeName self, NodeName peer)
+    {
+        var partial = catalog.Tables.Values.Where(table => table.IsThinned || table.WasDroppedAlone).Select(table => table.Name);
+        var complete = positions.Since is null ? TableFilter.AllBut(partial).Bounded : TableFilter.None;
+        var stages = catalog.Hidden.Count > TableFilter.MaxNames ? TableFilter.All : TableFilter.Only(catalog.Hidden.Keys);
+        return new(positions.Settled.ToImmutableDictionary(origin => origin.Key, origin => origin.Value.Through), complete, stages)
+        {
+            IsAcknowledged = HasAcknowledged(positions, peer),
+            IsStale = positions.SetBackAt is not null || PeerMarks.MissesOwn(positions, self),
+        };
+    }
+
+    /// <summary>Whether a peer's vector lacks deletes that the peer had acknowledged, and whose tombstones are purged here.</summary>
+    public static bool IsRolledBack(ReplicationPositions positions, NodeName peer, ImmutableDictionary<NodeName, double> vector) =>
+        HasAcknowledged(positions, peer)
+        && positions.Settled.Any(origin => IsBehind(positions, vector, origin.Key, origin.Value.Through));
+
+    /// <summary>For each origin, the version up to which the receiver's rows may have missed a purged delete.</summary>
+    public IEnumerable<KeyValuePair<NodeName, double>> MissedBy(ReplicationPositions receiver, NodeName source)
+    {
+        var behind = PurgedTo.Where(origin => IsBehind(receiver, receiver.Through, origin.Key, origin.Value));
+        // A write after the rollback hides the gap in the receiver's own versions.
+        if (IsAcknowledged && (PeerMarks.HasLostOf(receiver, source) || behind.Any())) return PurgedTo;
+
+        // A new voter has acknowledged nothing, but may have rows from old Raft entries.
+        return behind.Where(origin => AgreedOrigin.Is(origin.Key) && receiver.Through.ContainsKey(origin.Key));
+    }
+
+    public bool HasStage(TableName stage) => Stages.ByDefault || Stages.Tables.Contains(stage);
+
+    private static bool HasAcknowledged(ReplicationPositions positions, NodeName peer) =>
+        positions.Confirmed.GetValueOrDefault(peer) >= positions.SettledTo;
+
+    /// <summary>The changes of Harper nodes arrive in any order, so a vector may lag behind them.</summary>
+    private static bool IsBehind(ReplicationPositions positions, ImmutableDictionary<NodeName, double> vector, NodeName origin, double version) =>
+        vector.GetValueOrDefault(origin) < version && !positions.Cursors.ContainsKey(origin);
+}

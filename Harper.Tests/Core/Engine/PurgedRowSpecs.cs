@@ -1,0 +1,68 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Positions;
+using Harper.Core.Transactions;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Core.Engine;
+
+/// <summary>A row that Raft has deleted stays deleted after its tombstone is purged (rule 22).</summary>
+public sealed class PurgedRowSpecs : IDisposable
+{
+    private static readonly NodeName Peer = new("peer");
+
+    private readonly TestDatabase _leader = new(withTable: false), _voter = new(withTable: false, self: Peer);
+    private readonly List<CommitRequest.Remote> _entries = [];
+
+    public PurgedRowSpecs()
+    {
+        var raft = new Declaring(Guid.NewGuid());
+        Decide([.. Declaring.Changing(_leader.Engine.Catalog, schema => schema.With(Declaring.Table("dogs"))).Writes]);
+        Decide(Declaring.Put("dogs", "a"), Declaring.Put("dogs", "kept"));
+        Decide(Declaring.Put("dogs", "b"));
+        Decide(Records.Delete("a"), Records.Delete("b"));
+        _leader.Commit(new CommitRequest.Settle(_leader.Engine.Positions.Head));
+
+        void Decide(params LocalWrite[] writes)
+        {
+            raft.Decide(_leader.Engine, _leader.Commit, _leader.Now += 10, writes);
+            _entries.AddRange(raft.Decision!.CommitsFor(_leader.Engine.Catalog, 0)!.OfType<CommitRequest.Remote>());
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_peer_should_not_bring_it_back(bool isCopy)
+    {
+        var row = new CopiedChange(_entries[1].Transaction.Changes[0], _entries[1].Transaction.Stamp);
+        _leader.Commit(isCopy ? new CommitRequest.CopyChunk([row], CopyFrom(Peer)) : new CommitRequest.MergeRows([row], Peer));
+
+        Assert.Null(_leader.Read("a"));
+    }
+
+    [Fact]
+    public void A_voter_with_part_of_the_log_should_not_keep_it_after_a_full_copy()
+    {
+        var copy = CopyFrom(_leader.Name) with { Purges = PurgeState.Of(_leader.Engine.Positions, _leader.Engine.Catalog, _leader.Name, Peer) };
+        var kept = new CopiedChange(_entries[1].Transaction.Changes[1], _entries[1].Transaction.Stamp);
+        _voter.Commit(_entries[0]);
+        _voter.Commit(_entries[1]);
+        _voter.Commit(new CommitRequest.CopyChunk([], copy) { IsStart = true });
+        _voter.Commit(new CommitRequest.CopyChunk([kept], copy with { Rows = 1 }));
+        _voter.Commit(_entries[2]);
+        _voter.Commit(new CommitRequest.CopyComplete(copy, null));
+
+        Assert.Equal((null, null, "id=kept"), (_voter.Read("a"), _voter.Read("b"), _voter.Read("kept")));
+    }
+
+    public void Dispose()
+    {
+        _leader.Dispose();
+        _voter.Dispose();
+    }
+
+    private CopyCursor CopyFrom(NodeName source) =>
+        new(source, Guid.NewGuid(), _leader.Engine.Positions.Through, 0, null, default, 0, 0, Merging: true);
+}
