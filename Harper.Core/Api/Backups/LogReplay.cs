@@ -43,7 +43,8 @@ public static class LogReplay
         foreach (var entry in Entries(later, database.Positions.Head).TakeWhile(entry => entry.Position <= untilMs))
         {
             cancellation.ThrowIfCancellationRequested();
-            var transaction = new Transaction(entry.Stamp, entry.User, [.. entry.Changes.Where(change => change.IsTaken).Select(change => change.Change)]);
+            var taken = entry.Changes.Where(change => change.IsTaken || change.IsSupersededCommitOf(entry.Stamp));
+            var transaction = new Transaction(entry.Stamp, entry.User, [.. taken.Select(change => change.Change)]);
             tables.Prepare(transaction, entry.Position);
             var hasBlobs = entry.Changes.Any(change => change.Held == HeldKind.WithBlobs);
             if (hasBlobs)

@@ -96,6 +96,9 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
     internal bool IsTaken => !IsStub && Held is HeldKind.None or HeldKind.WithBlobs;
 
     /// <summary>Each state has one form, so that equal changes are equal.</summary>
+    /// <summary>A newer row has superseded this change, but Raft has committed it, so a rebuilt log must keep it (rule 9).</summary>
+    internal bool IsSupersededCommitOf(Stamp stamp) => IsPassedOn && Agreement.AgreedOrigin.Is(stamp.Origin);
+
     private static object? Packed(Rarity rarity) => rarity is { IsStub: false, Held: HeldKind.None, IsPassedOn: false, StoresRecipients: false, Note: null }
         ? ImmutableCollectionsMarshal.AsArray(rarity.Recipients)
         : rarity;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Journal;
 using Harper.Core.Keys;
@@ -44,7 +45,8 @@ internal sealed class ChangeList
         foreach (ref readonly var logged in entry.Changes.AsSpan())
         {
             var change = logged.Change;
-            var value = logged.IsStub || change.Kind == ChangeKind.Delete ? EncodedRecord.Empty : change.Value;
+            var omitsValue = logged.IsStub && !logged.IsSupersededCommitOf(entry.Stamp);
+            var value = omitsValue || change.Kind == ChangeKind.Delete ? EncodedRecord.Empty : change.Value;
             _body.Byte((byte)((int)change.Kind | (ExpiryMark.Of(change) << MarkShift) | (logged.IsStub ? Stub : 0) | (change.ExpiresAt is null ? 0 : Expires)));
             _body.Byte((byte)logged.Held).Byte((byte)change.Operation).Number(_names.IdOf(change.Table.Value)).Number(change.Key.Length).Bytes(change.Key.Span);
             _body.Number(_names.ShapeId(value.Shape)).Number(value.Values.Length).Bytes(value.Values.Span);
@@ -71,7 +73,9 @@ internal sealed class ChangeList
             var value = new EncodedRecord(names.Shape(from.Number()), from.Counted());
             var change = new Change(table, key, (ChangeKind)(flags & KindMask), value, (flags & Expires) == 0 ? null : from.Double(), operation);
             bytes += value.Values.Length;
-            changes.Add(new LoggedChange(ExpiryMark.On(change, flags >> MarkShift), (flags & Stub) != 0, held));
+            var isStub = (flags & Stub) != 0;
+            var isPassedOn = isStub && AgreedOrigin.Is(stamp.Origin) && (change.Kind == ChangeKind.Delete || value.Shape.Count > 0);
+            changes.Add(new LoggedChange(ExpiryMark.On(change, flags >> MarkShift), isStub, held) { IsPassedOn = isPassedOn });
         }
 
         return new LoggedTransaction(position, stamp, previous, user, changes.MoveToImmutable()) { Bytes = bytes };

@@ -54,9 +54,11 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
         if (!IsTakenFrom(source, origin) || version <= (isOrdered ? ThroughOf(origin) : _begun.Floor.GetValueOrDefault(origin))) return;
         var known = !isOrdered || version <= _begun.Seen.GetValueOrDefault(origin) ? LoggedOf(entry.Stamp) : _logged.GetValueOrDefault(origin).Changes;
         var local = source.Chain.Tables[plan.Name.Value].Where(table => table.Definition.Replicate == false).Select(table => table.Definition.Name).ToList();
+        // The row that superseded a commit on the other node may not be here.
+        var committed = entry.Changes.Select(logged => logged.IsSupersededCommitOf(entry.Stamp) ? new LoggedChange(logged.Change, IsStub: false) : logged);
         ImmutableArray<LoggedChange> changes =
         [
-            .. entry.Changes.Where(logged => logged.IsTaken && !_byRows.Contains(logged.Change.Table) && !local.Contains(logged.Change.Table)
+            .. committed.Where(logged => logged.IsTaken && !_byRows.Contains(logged.Change.Table) && !local.Contains(logged.Change.Table)
                 && (logged.IsMessage ? isOrdered : known?.Add(NameOf(version, logged.Change)) != false)),
         ];
         if (isOrdered) _through[origin] = version;
