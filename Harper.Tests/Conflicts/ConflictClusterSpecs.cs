@@ -56,6 +56,8 @@ public sealed class ConflictClusterSpecs : IAsyncLifetime
         Assert.True((await _b.CallAsync(new { operation = "get_conflicts", limit = 4 })).GetProperty("more").GetBoolean());
 
         await RoleShouldMeetOnlyWhatItMayReadAsync(conflicts);
+        await _b.CallAsync(new { operation = "rename_attribute", table = "dog", attribute = "secret", to = "note" });
+        Assert.Equal("s1", (await ConflictsAsync(_b))["hidden"].GetProperty("lost").GetProperty("value").GetProperty("note").GetString());
         await RestoreAsync(conflicts);
     }
 

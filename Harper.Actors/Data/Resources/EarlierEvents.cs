@@ -30,7 +30,7 @@ internal static class EarlierEvents
         var (before, wanted, oldest, times) = (Math.BitIncrement(place.Position), count, place, new List<double>());
         for (var bytes = 0L; count > 0 && before > 0 && bytes < MaxBytes; cancellation.ThrowIfCancellationRequested())
         {
-            var stretch = SharedOrder.Of(engine.ReadLogBackwards(before, StretchBytes), engine.Catalog);
+            var stretch = query.Table.Database.AsEvents(engine.ReadLogBackwards(before, StretchBytes));
             foreach (var entry in stretch.Transactions)
             {
                 if (entry.Position < began) return Checked(place, isCut: false);

@@ -41,6 +41,7 @@ internal sealed record Conflict(DatabaseName Database, TableName Table, RecordKe
     {
         get
         {
+            if (StoredId is { } stored) return stored;
             var named = new ByteBuilder().Text(Database.Value).Text(Table.Value).Text(Lost.Stamp.Origin.Value).Double(Lost.Stamp.Version).Bytes(Key.Span);
 
             // Several devices may each overwrite another attribute of one write.
@@ -56,6 +57,19 @@ internal sealed record Conflict(DatabaseName Database, TableName Table, RecordKe
         { Value: not { } } => $"its value was not kept, because it has more than {MaxValueBytes >> 10} KiB or lay on other nodes",
         { Value: { } value } => BlobValue.Files(value) is null ? null : "the contents of its blobs were not kept",
     };
+
+    /// <summary>Set once the attributes no longer have the names from which the ID was computed.</summary>
+    private Guid? StoredId { get; init; }
+
+    /// <summary>The conflict with the current names of its attributes, and without the dropped ones.</summary>
+    public Conflict Under(Renaming renaming)
+    {
+        ImmutableArray<string> attributes = [.. Attributes.Select(renaming.Present).OfType<string>().Distinct()];
+        return this with { StoredId = Id, Attributes = attributes, Lost = Renamed(Lost), Won = Renamed(Won) };
+
+        ConflictSide Renamed(ConflictSide side) => side.Value is not { } value ? side
+            : side with { Value = side.Kind == ChangeKind.Put ? renaming.ApplyToPut(value) : renaming.Apply(value) };
+    }
 
     /// <summary>Lists a write once that lost on several nodes, with its last winner. The newest conflict comes first.</summary>
     public static IEnumerable<Conflict> Join(IEnumerable<Conflict> ofAllNodes) => ofAllNodes

@@ -9,7 +9,7 @@ namespace Harper.Core.Records;
 /// former name counts for the present one. Safe for any thread.
 /// </summary>
 /// <param name="former">For each former name the present one; null: the attribute was dropped.</param>
-/// <param name="missing">The values for rows that lack an attribute. Changes do not get them.</param>
+/// <param name="missing">The values for rows that lack an attribute. Patches do not get them.</param>
 internal sealed class Renaming(ImmutableDictionary<string, string?> former, params (string Name, byte[] Value)[] missing)
 {
     private const int MostShapes = 4096;
@@ -46,6 +46,13 @@ internal sealed class Renaming(ImmutableDictionary<string, string?> former, para
         if (missing is [] || !row.Alive || Lacking(row.Value.Shape) is not { Shape.Count: > 0 } lacking) return row;
         return row with { Value = RecordBuilder.Overlay(row.Value, lacking, _shapes) };
     }
+
+    /// <summary>For the whole record of an earlier put, which also gets the values of later columns.</summary>
+    public EncodedRecord ApplyToPut(in EncodedRecord record) =>
+        missing is [] ? Apply(record) : Apply(new Row(default, Alive: true, record, [], [], null)).Value;
+
+    /// <summary>The same renaming for an audit trail, which must still show what was written to dropped columns.</summary>
+    public Renaming KeepingDropped() => new(former.RemoveRange(former.Keys.Where(name => former[name] is null)), missing);
 
     private EncodedRecord Lacking(Shape shape)
     {

@@ -4,6 +4,7 @@ using Harper.Actors.Jobs;
 using Harper.Actors.Operations;
 using Harper.Core.Buckets;
 using Harper.Core.Commit;
+using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
@@ -34,14 +35,22 @@ internal sealed class TableUndo(
     private TableDefinition? _target;
     private TableLineage _lineage = new(IsMadeAnew: false, double.PositiveInfinity);
     private UndoCheck? _check;
+    private IExpressions _defaults = NoExpressions.Instance;
+
+    /// <summary>Null: the undo creates its target, which then has the past columns.</summary>
+    private ColumnHistory? _columns;
 
     public UndoTally Tally { get; private set; } = new(undo with { IsPreview = true });
+
+    /// <inheritdoc cref="ColumnHistory.Table"/>
+    private TableDefinition Renamed => _columns?.Table ?? _table;
 
     /// <summary>What the operator should know beside the tally.</summary>
     public IEnumerable<string> Notes()
     {
         if (_table.Name != undo.Table) yield return $"The table was named '{_table.Name}' at that moment";
         if (_lineage.IsMadeAnew) yield return "The table was made anew after that moment, so one key may name two different records";
+        foreach (var note in _columns?.Notes ?? []) yield return note;
         if (_check?.TakenValue is { } taken) yield return taken;
     }
 
@@ -51,8 +60,17 @@ internal sealed class TableUndo(
     {
         _target = databases.Find(undo.Database)?.Engine.Catalog.Find(undo.Target);
         var now = databases.Find(undo.Database)?.Engine.Catalog.FindInLog(undo.Table);
+        if (_target is not null && undo.Into is null)
+        {
+            var database = databases.Require(undo.Database, 404);
+            _lineage = new TableLineage(TableLineage.WasMadeAnew(_table, own, _target), sharedUntil);
+            _columns = new ColumnHistory(_table, _target, _lineage.IsMadeAnew);
+            if (_target.Declaration is not null)
+                _defaults = database.Engine.Dialect?.Open(undo.Database, database.Engine.Catalog.Schema, database.Now) ?? _defaults;
+        }
+
         var (existed, condition) = (_target is not null, ConditionOf());
-        if (_target is not null && (undo.Into is not null || _target.PrimaryKey != _table.PrimaryKey))
+        if (_target is not null && (undo.Into is not null || _target.PrimaryKey != Renamed.PrimaryKey))
             throw new OperationError(409, $"Another table '{undo.Target}' exists: name a new one with 'into'");
         if (!existed && undo.Into is null && _table.Declaration is not null)
             throw new OperationError(409, $"SQL had made '{undo.Table}', and an undo would make it without its constraints: run its CREATE TABLE first");
@@ -63,8 +81,7 @@ internal sealed class TableUndo(
         Tally.ShowsRecords = _table.Allows(TableFeature.ForeignBucket) && now?.Allows(TableFeature.ForeignBucket) != false;
         if (_target is not null)
         {
-            _lineage = new TableLineage(TableLineage.WasMadeAnew(_table, own, _target), sharedUntil);
-            _check = new UndoCheck(_table, _target with { Attributes = [.. _target.Attributes, .. lacking] }, Tally.ShowsRecords);
+            _check = new UndoCheck(Renamed, _target with { Attributes = [.. _target.Attributes, .. lacking] }, Tally.ShowsRecords);
             await data.CatchUpAsync(undo.Database, undo.Target, cancellation).ConfigureAwait(false);
         }
 
@@ -95,7 +112,7 @@ internal sealed class TableUndo(
     private SearchCondition? ConditionOf()
     {
         if (undo.Search is not { } search) return null;
-        var both = _table with { Attributes = [.. _table.Attributes.UnionBy(_target?.Attributes ?? [], attribute => attribute.Name)] };
+        var both = Renamed with { Attributes = [.. Renamed.Attributes.UnionBy(_target?.Attributes ?? [], attribute => attribute.Name)] };
         if (ConditionParser.Attributes(search).FirstOrDefault(name => _table.Derived.Items.Any(derived => derived.Name == name)) is { } computed)
             throw OperationError.Bad($"The conditions of an undo can name only stored attributes, and '{computed}' is none");
         return SearchBinding.Query(search, both).Condition;
@@ -113,7 +130,7 @@ internal sealed class TableUndo(
     /// <summary>An attribute without rules comes back with the records of a table that learns from them.</summary>
     private List<AttributeDefinition> LackingAttributes(TableDefinition target) =>
     [
-        .. _table.Attributes.Where(attribute => !attribute.IsWriteTime
+        .. Renamed.Attributes.Where(attribute => !attribute.IsWriteTime
             && target.Find(attribute.Name) is null && target.Derived.Find(attribute.Name) is null
             && (target.SchemaDefined || attribute is { Type: not null } or { IsUnique: true } or { Nullable: false })),
     ];
@@ -131,11 +148,13 @@ internal sealed class TableUndo(
         if (await database.CommitAsync(request).ConfigureAwait(false) is CommitResult.Rejected refused) throw new OperationError(409, refused.Message);
     }
 
+    private EncodedRecord Read(VisibleRecord then) => _columns?.Read(then.Record) ?? then.Record;
+
     private IEnumerable<(RecordKey Key, int Bytes)> Then(SearchCondition? condition)
     {
         using var records = past.Scan(_table);
         while (records.MoveNext())
-            if (condition?.Matches(records.Current.Record) != false) yield return Named(records.Current);
+            if (condition?.Matches(Read(records.Current)) != false) yield return Named(records.Current);
     }
 
     private async IAsyncEnumerable<VisibleRecord> NowAsync()
@@ -147,7 +166,7 @@ internal sealed class TableUndo(
 
     private IAsyncEnumerable<(RecordKey Key, int Bytes)> OnlyNowAsync(SearchCondition? condition, RestoreWish here) => NowAsync()
         .Where(now => condition?.Matches(now.Record) != false && BucketRules.IsInReach(_table, now, here))
-        .Where(now => !past.TryRead(_table, now.Key, out var then) || condition?.Matches(then.Record) == false)
+        .Where(now => !past.TryRead(_table, now.Key, out var then) || condition?.Matches(Read(then)) == false)
         .Select(Named);
 
     /// <summary>Newer records go first, because one may have taken the unique value of a record that comes back.</summary>
@@ -222,7 +241,7 @@ internal sealed class TableUndo(
         var changes = await CompareAsync(keys, exists).ConfigureAwait(false);
         using var session = data.Open(caller);
         var access = session.Table(undo.Database, undo.Target, Grants.All);
-        var records = new PastRecords(_table, access.Definition);
+        var records = new PastRecords(Renamed, access.Definition);
         try
         {
             foreach (var change in changes.Where(change => change.Writes))
@@ -257,12 +276,14 @@ internal sealed class TableUndo(
     {
         var found = past.TryRead(_table, key, out var record) ? record : now is null ? null : Renewed(key);
         if (found is not { } then) return new(undo.DeletesNewer ? UndoTally.Deleted : UndoTally.Kept, key, null, now);
-        then = then with { Key = key, Record = Owned(then) };
+        var values = Owned(then);
+        var fitted = now is null ? _columns?.Restore(values, _defaults) : _columns?.Revert(values, now.Value.Record);
+        then = then with { Key = key, Record = fitted ?? values };
         if (now is not { } present) return new(UndoTally.Restored, key, then, null);
         if (IsSame(then, present)) return new(UndoTally.Unchanged, key, then, now);
 
         // An earlier undo has given a record the time of its creation back.
-        var isAnother = _lineage.MayBeAnother(present) && !(CreationOf(_table, then) is { } created && created == CreationOf(_target!, present));
+        var isAnother = _lineage.MayBeAnother(present) && !(CreationOf(Renamed, then) is { } created && created == CreationOf(_target!, present));
         return new(isAnother && !undo.DeletesNewer ? UndoTally.Conflicting : UndoTally.Reverted, key, then, now) { IsAnother = isAnother };
     }
 
@@ -297,8 +318,8 @@ internal sealed class TableUndo(
     }
 
     private bool IsSame(VisibleRecord then, VisibleRecord now) =>
-        RecordTag.Of(then.Record, PastRecords.WrittenOf(_table, then.Record)) == RecordTag.Of(now.Record, PastRecords.WrittenOf(_target!, now.Record))
-        && (CreationOf(_target!, now) is not { } created || CreationOf(_table, then) is not { } former || created == former
+        RecordTag.Of(then.Record, PastRecords.WrittenOf(Renamed, then.Record)) == RecordTag.Of(now.Record, PastRecords.WrittenOf(_target!, now.Record))
+        && (CreationOf(_target!, now) is not { } created || CreationOf(Renamed, then) is not { } former || created == former
             || BlobValue.Files(then.Record) is not null)
         && (now.ExpiresAt == then.ExpiresAt || (OwnTime(then) is null && now.ExpiresAt == now.Version + (_target!.ExpirationSeconds * 1000)));
 
@@ -322,7 +343,7 @@ internal sealed class TableUndo(
         if (records.ObjectionTo(record) is { } objection) throw OperationError.Bad(objection);
         foreach (var piece in (files ?? []).SelectMany(past.ReadPieces))
             await CommitAsync(access.Database, CommitRequest.LooseBlob.Restored(piece)).ConfigureAwait(false);
-        var kept = record.Record.Shape.Names.Where(name => PastRecords.IsDropped(_table, name))
+        var kept = record.Record.Shape.Names.Where(name => PastRecords.IsDropped(Renamed, name))
             .Aggregate(record.Record, (value, name) => RecordBuilder.Without(value, name, new ShapeCache(4)));
         session.WritesTo(access).Add(new LocalWrite(undo.Target, record.Key, WriteMode.Put, kept, ExpiresAt: OwnTime(record)));
     }
@@ -339,7 +360,7 @@ internal sealed class TableUndo(
         }
 
         if (OwnTime(record) is { } expires) session.ExpireLastWrite(access, expires);
-        if (CreationOf(_table, record) is { } time) session.WritesTo(access).KeepCreation(session.WritesTo(access).Count - 1, time);
+        if (CreationOf(Renamed, record) is { } time) session.WritesTo(access).KeepCreation(session.WritesTo(access).Count - 1, time);
         return true;
     }
 

@@ -8,6 +8,7 @@ using Harper.Core.Conflicts;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 
 namespace Harper.Actors.Operations.Conflicts;
@@ -38,7 +39,7 @@ internal sealed class ConflictLists(IDatabaseDirectory databases, MembershipView
         var (own, isCut) = await AnswerHereAsync(question, null).ConfigureAwait(false);
         var answers = await Task.WhenAll(asking).ConfigureAwait(false);
         return new GatheredConflicts(
-            [.. Conflict.Join([.. own.Select(stored => ConflictCodec.Read(stored)), .. answers.SelectMany(answer => answer.Conflicts)])],
+            [.. Conflict.Join([.. own.Select(stored => ConflictCodec.Read(stored)), .. answers.SelectMany(answer => answer.Conflicts)]).Select(Renamed)],
             isCut || answers.Any(answer => answer.IsCut),
             [.. answers.SelectMany(answer => answer.Unreached)]);
     }
@@ -63,6 +64,10 @@ internal sealed class ConflictLists(IDatabaseDirectory databases, MembershipView
 
         throw OperationError.Bad($"{Operation} is what nodes ask of each other: use get_conflicts");
     }
+
+    private Conflict Renamed(Conflict conflict) =>
+        databases.Find(conflict.Database)?.Engine.Catalog.Find(conflict.Table) is { } table && FormerNames.RenamingOf(table) is { } renaming
+            ? conflict.Under(renaming) : conflict;
 
     /// <param name="asker">Null: this node asks itself.</param>
     private async Task<(List<byte[]> Found, bool IsCut)> AnswerHereAsync(ConflictQuestion question, NodeName? asker)

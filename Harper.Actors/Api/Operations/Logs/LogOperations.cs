@@ -56,8 +56,8 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
         var readable = !call.Caller.SuperUser && new TableAccess(database, table, call.Caller).Readable is { } names
             ? new JsonSelection(names, absentAsNull: false) : null;
 
-        // The log may still have the changes of a dropped table of this name.
-        arguments = arguments with { From = Math.Max(arguments.From, table.Began) };
+        // The log may still have the changes of a dropped table of this name. A renamed table keeps its history.
+        arguments = arguments with { From = Math.Max(arguments.From, table.Declaration?.Life.Began ?? table.Began) };
         var answer = new LogAnswer(database, arguments, keys, table.KeyType, readable) { Routed = Spread?.RoutedOf(database, table.Name) };
         return ValueTask.FromResult(OperationAnswer.Streamed(answer.WriteAsync));
     }

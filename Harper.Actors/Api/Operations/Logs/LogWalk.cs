@@ -2,6 +2,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Routing;
 using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
+using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Operations.Logs;
@@ -16,6 +17,10 @@ internal static class LogWalk
 
     public static IEnumerable<TableTransaction> Of(IDatabaseHandle database, TableName table, double from, double to)
     {
+        var definition = database.Engine.Catalog.Find(table);
+        var life = definition?.Declaration?.Life;
+        var renaming = definition is null ? null : FormerNames.RenamingOf(definition)?.KeepingDropped();
+
         // A position is never below its version, so all changes since the first wanted time come after this position.
         var after = Math.BitDecrement(Math.Max(from, double.Epsilon));
         while (true)
@@ -24,7 +29,12 @@ internal static class LogWalk
             foreach (var transaction in stretch.Transactions)
             {
                 if (transaction.Stamp.Version < from || transaction.Stamp.Version > to) continue;
-                var changes = transaction.Changes.Where(change => change.Change.Table == table && IsShown(change)).ToList();
+
+                // The rows that a rewrite has copied are nobody's writes.
+                if (transaction.Stamp.Version < life?.SwappedAt) continue;
+                var name = life is null ? table : new TableName(life.NameAt(transaction.Stamp.Version));
+                var changes = transaction.Changes.Where(change => change.Change.Table == name && IsShown(change))
+                    .Select(change => PresentNames.Of(change, renaming)).ToList();
                 if (changes.Count > 0) yield return new TableTransaction(transaction, changes);
             }
 
