@@ -85,7 +85,11 @@ public abstract record SchemaEdit
     /// announcement does only if the table was created again after the drop (R-NRP-05, <see cref="DroppedLife"/>). CreateTable and a declared EnsureTable
     /// create it anew.
     /// </summary>
-    public sealed record DropTable(TableName Table) : SchemaEdit;
+    public sealed record DropTable(TableName Table) : SchemaEdit
+    {
+        /// <summary>Set if another node has forwarded the drop. Rows that it had not received are saved.</summary>
+        internal Positions.ReceivedVersions? Received { get; init; }
+    }
 
     /// <summary>Carries out a drop that the cluster has decided at a version, of the table that was made at <paramref name="Born"/>.</summary>
     internal sealed record EndTable(TableName Table, double Version, double Born) : SchemaEdit;

@@ -312,7 +312,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         var target = notifying is null ? pending.Schema?.Database ?? pending.First?.Database : new DatabaseName(Settings.Database);
         if (target is not { } name) return default;
         var (writes, database) = parts.Data.Writes.Begin(name, 404);
-        foreach (var write in pending.Schema?.Changes.Writes ?? []) writes.Add(write);
+        var declarations = pending.Schema?.Changes.HavingReceived(database.Engine.Catalog.Schema, database.Engine.Readable);
+        foreach (var write in declarations?.Writes ?? []) writes.Add(write);
         if (pending.Schema is var (_, changes) && database.Engine.Catalog is var stored)
             foreach (var write in Sequences.WritesOfCommit(stored.Schema, changes.Over(stored.Schema))) writes.Add(write);
         foreach (var (write, sent) in pending.Writes.Reverse()) writes.Add(write, sent);

@@ -6,6 +6,7 @@ using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Operations.Schema;
@@ -15,6 +16,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
 {
     /// <summary>Tells the other nodes that no majority has decided a drop, so that each of them drops alone.</summary>
     private const string Undecided = "undecided";
+
+    /// <summary>Carries the <see cref="ReceivedVersions"/> of a forwarded drop.</summary>
+    private const string Received = "received_versions";
 
     internal Func<bool> SharesAgreedTables { get; init; } = () => false;
 
@@ -115,10 +119,12 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         bool HasEnded() => Core.Agreement.TableDrop.HasEnded(database.Engine.Catalog, arguments.Table);
         if (database.Engine.Catalog.Find(arguments.Table) is null && !(IsForThisNode(call) && HasEnded())) database.Require(arguments.Table, 404);
         var isAlone = false;
+        var received = call.Origin == CallOrigin.Socket && call.Fields.Text(Received) is { } text ? ReceivedVersions.Parse(text) : null;
+        var forPeers = call.Fields.With(Received, ReceivedVersions.Of(database.Engine.Readable).ToText());
         var dropped = await KeepingKeysAsync(database, arguments.Table, DropAsync).ConfigureAwait(false);
         if (!HasEnded()) DatabaseLookup.OrThrow<CommitResult.SchemaChanged>(dropped);
         return OperationAnswer.Message($"successfully deleted table '{arguments.Database}.{arguments.Table}'")
-            with { ForPeers = isAlone ? call.Fields.With(Undecided, "true") : null };
+            with { ForPeers = isAlone ? forPeers.With(Undecided, "true") : forPeers };
 
         async Task<CommitResult> DropAsync()
         {
@@ -126,7 +132,8 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
                 : Data is not null && !await Data.DecideDropAsync(arguments.Database, arguments.Table, cancellation).ConfigureAwait(false);
             SchemaEdit[] mark = isAlone && database.Engine.Catalog.Find(arguments.Table) is { } table
                 ? [new SchemaEdit.MarkDroppedAlone(table.Name, table.Id, true)] : [];
-            return await database.CommitAsync(new CommitRequest.Schema([.. mark, new SchemaEdit.DropTable(arguments.Table)])).ConfigureAwait(false);
+            var drop = new SchemaEdit.DropTable(arguments.Table) { Received = received };
+            return await database.CommitAsync(new CommitRequest.Schema([.. mark, drop])).ConfigureAwait(false);
         }
     }
 

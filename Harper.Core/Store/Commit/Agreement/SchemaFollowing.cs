@@ -1,5 +1,6 @@
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
@@ -78,12 +79,17 @@ internal static class SchemaFollowing
         if ((state.Tables.GetValueOrDefault(name) ?? state.Dropped.GetValueOrDefault(name))?.Definition.DroppedUpTo >= version)
         {
             var isOwnDrop = now.Declaration is null && before.Table(table)?.Life.Line == now.Line;
-            if (isOwnDrop && state.Tables.TryGetValue(DisplacedTables.NameOf(name, version), out var aside)) TableChanges.Drop(group, aside);
+            var displaced = DisplacedTables.NameOf(name, version);
+            if (!isOwnDrop || !state.Tables.TryGetValue(displaced, out var aside)) return;
+            SaveUnseen(group, aside, row, now, version);
+            TableChanges.Drop(group, state.Tables[displaced]);
             return;
         }
 
         var present = state.Tables.GetValueOrDefault(name);
         if (now.Line > 0 && present?.Definition.Declaration is { } other && other.Life.Line != now.Line) Displace(group, present, version);
+        else if (present?.Definition.Declaration is { } own && own.Life.Identity != (now.Declaration as TableDeclaration)?.Life.Identity)
+            SaveUnseen(group, present, row, now, version);
         if (now.Declaration is not TableDeclaration declared) End(group, name, version);
         else if (state.Tables.GetValueOrDefault(name)?.Definition.Declaration?.Life.Identity == declared.Life.Identity) Alter(group, present!, declared);
         else Begin(group, name, declared);
@@ -126,6 +132,22 @@ internal static class SchemaFollowing
             ExportPath = export?.ExportPath,
             HasNoTopics = export?.HasNoTopics == true,
         });
+    }
+
+    /// <summary>Gives a table another name, under which it stays on this node.</summary>
+    public static void MoveAside(CommitGroup group, TableState table, TableName name)
+    {
+        if (table.Definition.Declaration?.Life.Stage is { } stage) Put(group, group.State.Dropped, new TableName(stage), null);
+        Rename(group, table, table.Definition with { Name = name, Declaration = null, Replicate = false, AgreedSince = 0, Exported = false });
+    }
+
+    private static void SaveUnseen(CommitGroup group, TableState table, PendingRow row, SchemaRow next, double version)
+    {
+        // The operation drop_database removes the declarations without a vector, so any write of this node may be unknown to the others.
+        var received = row.Current is null ? ReceivedVersions.Of(group.Positions).Without(group.State.Self) : next.Received;
+        if (received is null) return;
+        var before = next.Declaration is TableDeclaration { Placement.IsByCluster: false } successor ? successor.Life.Began : double.PositiveInfinity;
+        new UnseenRows(group, received, before).Save(table, DisplacedTables.NameOfDropped(new TableName(next.Table!), version));
     }
 
     /// <summary>Ends the declared table of a name, so that no change up to the version counts. A node that never had one notes that too.</summary>
@@ -214,8 +236,7 @@ internal static class SchemaFollowing
             return;
         }
 
-        var aside = DisplacedTables.NameOf(table.Name, version);
-        Rename(group, table, table.Definition with { Name = aside, Declaration = null, Replicate = false, AgreedSince = 0, Exported = false });
+        MoveAside(group, table, DisplacedTables.NameOf(table.Name, version));
     }
 
     private static void Rename(CommitGroup group, TableState table, TableDefinition next)

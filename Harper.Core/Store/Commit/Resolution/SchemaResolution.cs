@@ -37,7 +37,7 @@ internal static class SchemaResolution
         SchemaEdit.CreateTable create => Create(group, create.Table),
         SchemaEdit.EnsureTable { Declared: true } ensure => Declare(group, ensure.Table),
         SchemaEdit.EnsureTable ensure => Announce(group, ensure.Table),
-        SchemaEdit.DropTable drop => WithTable(group, drop.Table, table => TableChanges.Drop(group, table)),
+        SchemaEdit.DropTable drop => WithTable(group, drop.Table, table => Drop(group, table, drop)),
         SchemaEdit.NoteUsedKeys used => WithTable(group, Membership.SystemTables.Nodes, table => TableChanges.NoteUsedKeys(group, table, used.Keys)),
         SchemaEdit.MarkDroppedAlone mark => TableLives.Mark(group, mark),
         SchemaEdit.EndTable end => TableLives.End(group, new(end.Table, end.Version, end.Born)),
@@ -65,6 +65,13 @@ internal static class SchemaResolution
         if (Invalid(spec) is { } invalid) return invalid;
         TableChanges.MakeAnew(group, spec, declared: spec.SchemaDefined);
         return null;
+    }
+
+    private static void Drop(CommitGroup group, TableState table, SchemaEdit.DropTable drop)
+    {
+        if (drop.Received is { } received && table.Definition.Replicate != false)
+            new UnseenRows(group, received).Save(table, DisplacedTables.NameOfDropped(drop.Table, group.NextVersion));
+        TableChanges.Drop(group, group.State.Tables[drop.Table]);
     }
 
     /// <summary>Applies a schema file of this node. It adds and alters, but removes no attribute and no index.</summary>

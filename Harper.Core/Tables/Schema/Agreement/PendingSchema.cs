@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Schema;
@@ -118,6 +119,15 @@ internal sealed class PendingSchema
     /// <summary>Makes the commit depend on a table having the rows that it had at a version.</summary>
     public PendingSchema HavingRead(string table, double version) =>
         _read.ContainsKey(table) ? this : new(this) { _read = _read.Add(table, version) };
+
+    /// <summary>Notes what this node has received of the tables that the transaction drops or truncates.</summary>
+    public PendingSchema HavingReceived(DatabaseSchema stored, ReplicationPositions positions)
+    {
+        var rows = _rows;
+        foreach (var row in _rows.Values.Where(row => row.EndsEventualTable(stored)))
+            rows = rows.SetItem(row.Key, row with { Received = ReceivedVersions.Of(positions) });
+        return new(this) { _rows = rows };
+    }
 
     public PendingSchema WithValidationTime(double now) => new(this) { ValidationTime = now };
 

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -13,7 +14,7 @@ namespace Harper.Core.Schema;
 internal sealed record SchemaRow(string Key, Declaration? Declaration, double Seen = 0)
 {
     private const string Declared = "declaration", SeenAt = "seen", LineAt = "line", First = "first", Validated = "validated", Keys = "foreign_keys";
-    private const string Time = "validation_time";
+    private const string Time = "validation_time", ReceivedTo = "received";
 
     private static readonly ShapeCache Shapes = new(8);
     private static readonly string[] Relations = ["table", "view", "sequence"];
@@ -36,6 +37,12 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
     /// </summary>
     public double ValidationTime { get; init; }
 
+    /// <summary>
+    /// What the node had received that last dropped or truncated an eventually consistent table of this name. Later versions of the row keep it,
+    /// because a full copy may skip the drop.
+    /// </summary>
+    public ReceivedVersions? Received { get; init; }
+
     /// <summary>The table that a row of this key declares; null: it declares something else.</summary>
     public string? Table => Key.StartsWith("table/", StringComparison.Ordinal) ? Key["table/".Length..] : Key is ['~', .. var stage] ? stage : null;
 
@@ -57,6 +64,7 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         RecordReader.TryFind(record, SeenAt, out var seen) ? new ValueReader(seen).ReadNumber() : 0)
     {
         Line = LineOf(record),
+        Received = ReceivedIn(record),
         IsFirst = IsFirstIn(record),
         ValidationTime = RecordReader.TryFind(record, Time, out var time) ? new ValueReader(time).ReadNumber() : 0,
         ValidatedKeys = RecordReader.TryFind(record, Keys, out var keys)
@@ -67,6 +75,9 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
     /// <summary>The keys of the other kinds of relation, with which a row shares its name.</summary>
     public static IEnumerable<string> Namesakes(string key) =>
         key.Split('/', 2) is [var kind, var name] && Relations.Contains(kind) ? Relations.Where(other => other != kind).Select(other => $"{other}/{name}") : [];
+
+    public static ReceivedVersions? ReceivedIn(in EncodedRecord record) =>
+        RecordReader.TryFind(record, ReceivedTo, out var text) ? ReceivedVersions.Parse(Encoding.UTF8.GetString(new ValueReader(text).ReadText())) : null;
 
     public static bool IsFirstIn(in EncodedRecord record) => RecordReader.TryFind(record, First, out _);
 
@@ -87,6 +98,11 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
 
     public static LocalWrite EndOf(string stage) => new SchemaRow(TableDeclaration.RowKeyOf(stage), null).ToWrite();
 
+    /// <summary>Whether this proposal removes the rows of a table to which absent nodes may have written.</summary>
+    public bool EndsEventualTable(DatabaseSchema stored) =>
+        stored.Declared.GetValueOrDefault(Key) is TableDeclaration { Placement.IsByCluster: false, StagedAs: null } table
+        && table.Life.Identity != (Declaration as TableDeclaration)?.Life.Identity;
+
     /// <summary>No node keeps the row of a stage that has ended, because its name never comes again.</summary>
     public LocalWrite ToWrite()
     {
@@ -97,6 +113,7 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         if (ValidatedAt > 0) record.SetNumber(Validated, ValidatedAt);
         if (ValidatedKeys is { Count: > 0 }) record.SetText(Keys, JsonSerializer.Serialize(ValidatedKeys));
         if (ValidationTime > 0) record.SetNumber(Time, ValidationTime);
+        if (Received is not null) record.SetText(ReceivedTo, Received.ToText());
         if (Line > 0) record.SetNumber(LineAt, Line);
         if (IsFirst) record.SetNumber(First, 1);
         var mode = Declaration is null && Table is { } table && HiddenTables.IsStage(table) ? WriteMode.Delete : WriteMode.Put;

@@ -15,7 +15,8 @@ internal static class BucketRules
     /// <summary>A strict table of which this node's files may hold records; null: there is none. The log keeps those of a dropped table.</summary>
     public static TableName? Confined(IDatabaseEngine database, NodeName self) => database.StoredTables.FirstOrDefault(table =>
         table.Definition is { IsStrict: true, Residency.Rule: var rule }
-        && (table.DroppedAt is null || (database.ReadLog(0, 1).Transactions is [var oldest, ..] && oldest.Position <= table.DroppedAt))
+        && (table.DroppedAt is null || database.Catalog.Tables.Values.Any(kept => DisplacedTables.SavedFrom(kept) == table.Definition.Name.Value)
+            || (database.ReadLog(0, 1).Transactions is [var oldest, ..] && oldest.Position <= table.DroppedAt))
         && (Border.IsInAnyPlace(rule, self, database.Shard) || database.CleanSince(table.Definition) is null))?.Definition.Name;
 
     /// <summary>The files of a node may be unpacked only on a node that is inside all its strict places.</summary>

@@ -1,0 +1,92 @@
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Saves the rows of an eventually consistent table that another node has dropped or truncated before it received them. They go into a local
+/// table, which raises an alarm until an operator drops it (rule 54).
+/// </summary>
+/// <param name="before">Changes from this version on need no saving, because they count for the next table of that name.</param>
+internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, double before = double.PositiveInfinity)
+{
+    /// <summary>One commit copies at most this much. Beyond that the whole table is kept, which needs no copying.</summary>
+    private const int MaxRows = 20_000, MaxBytes = 16 << 20;
+
+    /// <summary>Call before the table is dropped. Afterwards its name may belong to an empty table, which the caller drops instead.</summary>
+    public void Save(TableState table, TableName into)
+    {
+        if (table.Definition.IsAgreed || HiddenTables.Has(table.Name) || group.State.Tables.ContainsKey(into) || !MayHaveAny(table)) return;
+        List<(RecordKey Key, Row Row)> unseen = [];
+        var bytes = 0L;
+        foreach (var (key, row) in RowsOf(table).Where(each => IsUnseen(each.Row)))
+        {
+            unseen.Add((key, row));
+            if ((bytes += row.Value.Values.Length) <= MaxBytes && unseen.Count <= MaxRows) continue;
+            KeepWhole(table, into);
+            return;
+        }
+
+        if (unseen is []) return;
+        var saved = TableChanges.MakeAnew(group, SpecOf(table.Definition, into), declared: true);
+        foreach (var (key, row) in unseen) group.Replace(group.Find(saved, key), Standalone(row));
+    }
+
+    private static TableSpec SpecOf(TableDefinition table, TableName name) =>
+        new(name, table.PrimaryKey, [.. table.Attributes.Select(attribute => attribute with { Indexed = false, Nullable = true })])
+        {
+            SchemaDefined = table.SchemaDefined,
+            NestedTypes = table.NestedTypes,
+            Replicate = false,
+        };
+
+    private void KeepWhole(TableState table, TableName into)
+    {
+        var (stored, definition) = (table.Stored, table.Definition);
+        SchemaFollowing.MoveAside(group, table, into);
+        TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Residency = null, Routing = null } });
+        var empty = TableChanges.Create(group, TableSpec.Of(definition), stored.Declared);
+        TableChanges.Become(group, empty, stored with { Definition = definition with { Id = empty.Id, Incarnation = empty.Definition.Incarnation } });
+    }
+
+    /// <summary>Avoids the scan if the dropping node had everything up to the table's last write.</summary>
+    private bool MayHaveAny(TableState table)
+    {
+        var writtenTo = group.Touched.Any(row => row.Table == table) ? double.PositiveInfinity : table.WrittenTo;
+        return group.Positions.Through.Concat(group.Positions.Seen)
+            .Any(origin => !AgreedOrigin.Is(origin.Key) && !received.Covers(new Stamp(Math.Min(origin.Value, writtenTo), origin.Key)));
+    }
+
+    /// <summary>Of a row whose values are on other replicas, only this node's own writes are worth saving here.</summary>
+    private bool IsUnseen(Row row) => row.IsSeen(group.Now) && row.Stamps.Any(stamp =>
+        stamp.Version < before && !received.Covers(stamp) && !AgreedOrigin.Is(stamp.Origin)
+        && (stamp.Origin == group.State.Self || PartialRow.IsWhole(row.Value)));
+
+    private Row Standalone(Row row)
+    {
+        var value = Counter.Settle(row, double.PositiveInfinity).Value;
+        var here = RecordBuilder.Only(value, name => !PartialRow.IsElsewhere(RowOverlay.Find(value, name).Span), group.Shapes);
+        return new Row(row.Latest, Alive: true, here, [], [], row.ExpiresAt);
+    }
+
+    private IEnumerable<(RecordKey Key, Row Row)> RowsOf(TableState table)
+    {
+        foreach (var row in group.Touched)
+            if (row.Table == table && row.Current is { } current) yield return (row.Key, current);
+        var prefix = StoreKeys.Table(table.Id);
+        using var rows = group.State.Store.Cursor(Family.Rows);
+        for (rows.Seek(prefix); rows.Valid && rows.Key.StartsWith(prefix); rows.Next())
+        {
+            var key = new RecordKey(rows.Key[prefix.Length..].ToArray());
+            if (!group.HasUsed(table, key) && RowCodec.ReadIfWhole(rows.Value.ToArray(), table.Shapes) is { } row) yield return (key, row);
+        }
+    }
+}
