@@ -74,6 +74,25 @@ public sealed class EarlyRowSpecs : IDisposable
         }
     }
 
+    [Fact]
+    public void A_table_that_begins_as_a_rewrite_should_keep_them()
+    {
+        var declaring = new Declaring(Guid.NewGuid());
+        var (begin, _, swapped) = Declaring.Staging(Declaring.Table("notes") with { Placement = TablePlacement.Ordinary }, Guid.NewGuid());
+        Replicate([begin]);
+        _peer.Receive(new NodeName("writer"), _leader.Now + 10, 0, Records.Put("early") with { Table = Notes });
+        Replicate(Declaring.Changing(_leader.Engine.Catalog, schema => schema.With(swapped)).Writes);
+
+        using var view = _peer.Reopen().OpenView(_peer.Now);
+        Assert.Equal(["id=early"], Declaring.Rows(view, Assert.Single(view.Catalog.Tables.Values)));
+
+        void Replicate(IEnumerable<LocalWrite> writes)
+        {
+            Assert.IsType<CommitResult.Written>(declaring.Decide(_leader.Engine, _leader.Commit, _leader.Now, [.. writes]));
+            foreach (var entry in declaring.Decision!.CommitsFor(_peer.Engine.Catalog, 0)!) _peer.Commit<CommitResult.Applied>(entry);
+        }
+    }
+
     public void Dispose()
     {
         _leader.Dispose();

@@ -31,4 +31,18 @@ public sealed class SchemaModelSpecs
         Assert.NotEqual(0, swaps);
         Assert.NotEqual(0, renames);
     }
+
+    [Fact]
+    public void Rows_of_a_new_sharded_table_should_stay_in_it_if_they_overtake_its_declaration()
+    {
+        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(6, 500)); seed++)
+        {
+            var world = new ReplicationWorld(seed, sync: true);
+            var schemas = world.Declare(restores: false);
+            schemas.CreatesSharded = true;
+            var failure = Record.Exception(() => world.Run(500));
+            Assert.True(failure is null, $"seed {seed}: {failure}\n{world.LastNotes}");
+            Assert.True(world.Converges(out var why), $"seed {seed}: {why}");
+        }
+    }
 }

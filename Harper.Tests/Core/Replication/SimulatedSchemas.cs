@@ -41,9 +41,6 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     /// <summary>Sharded tables are created too, and each node writes to the newest that it knows.</summary>
     public bool CreatesSharded { get; set; }
 
-    /// <summary>Writes to sharded tables that were refused because they could have overtaken the declaration.</summary>
-    public int RefusedEarly { get; private set; }
-
     public bool HasLast(SimulatedNode node) =>
         node.Engine.Positions is { IsFirstCopyRunning: false } has && has.Through.GetValueOrDefault(_leader.Last.Origin) == _leader.Last.Version;
 
@@ -116,7 +113,7 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     private string Shown(SimulatedNode node)
     {
         using var view = node.OpenView();
-        var agreed = view.Catalog.Tables.Values.Where(table => table.Name.Value is not ("t" or Ordinary) && table.Residency is null
+        var agreed = view.Catalog.Tables.Values.Where(table => table.Name.Value is not ("t" or Ordinary) && !_sharded.ContainsKey(table.Name.Value)
             && table is not { Name.Value: Reused, Declaration: null });
         return string.Join('\n', agreed.Select(Table).Order(StringComparer.Ordinal));
 
@@ -271,7 +268,6 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
         var result = CommitAt(node, new CommitRequest.Local([Declaring.Put(table, $"k{++_counter}")], "me"));
         Assert.True(result is CommitResult.Written or CommitResult.Rejected { Reason: CommitRejection.Overloaded }, $"{result}");
         if (result is CommitResult.Written) _sharded[table]++;
-        else RefusedEarly++;
     }
 
     private void WriteOrdinary(SimulatedNode node)

@@ -4,6 +4,7 @@ using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
 
 namespace Harper.Core.Commit;
 
@@ -13,6 +14,8 @@ namespace Harper.Core.Commit;
 /// </summary>
 internal static class EarlyRows
 {
+    private const int MaxMovedChanges = 20_000, MaxMovedBytes = 16 << 20;
+
     /// <summary>Prepares an implicitly created table to become the declared one. It keeps its id, so the log still has its changes for other peers.</summary>
     /// <returns>False if it is a different table with the same name.</returns>
     public static bool TryAdopt(CommitGroup group, TableState table, TableDeclaration declared)
@@ -25,6 +28,24 @@ internal static class EarlyRows
         AttributeRenames.Revise(group, table, withOnlyKey, table.Stored.LastAttributeId);
         TableChanges.Become(group, table, table.Stored with { Declared = true });
         return true;
+    }
+
+    /// <summary>
+    /// Drops an implicitly created table that cannot be adopted, and returns its rows for the declared one. <see cref="RefuseWrite"/> makes them rare, but
+    /// a copy can resume from a source that is further behind. Null: they belong to another table, or do not fit one commit.
+    /// </summary>
+    public static List<CopiedChange>? TakeOut(CommitGroup group, TableState table, TableLife life)
+    {
+        if (!IsImplicit(table.Definition) || HasRowBefore(group, table, Math.Max(life.Began, life.RenamedAt))) return null;
+        var (changes, bytes) = (new List<CopiedChange>(), 0L);
+        foreach (var (key, row) in UnseenRows.RowsOf(group, table))
+        {
+            changes.AddRange(RowChanges.Of(table.Name, key, row));
+            if ((bytes += row.Value.Values.Length) > MaxMovedBytes || changes.Count > MaxMovedChanges) return null;
+        }
+
+        TableChanges.Drop(group, table);
+        return changes;
     }
 
     /// <summary>Refuses a write whose rows could reach a peer before a declaration that cannot adopt them.</summary>

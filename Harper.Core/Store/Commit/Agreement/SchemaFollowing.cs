@@ -169,9 +169,12 @@ internal static class SchemaFollowing
     {
         var (state, life, spec) = (group.State, declared.Life, DeclaredTables.SpecOf(declared));
         var earlier = state.Tables.GetValueOrDefault(name)?.Definition;
+        List<CopiedChange>? early = null;
         if (earlier is { Declaration: null })
         {
-            if (!EarlyRows.TryAdopt(group, state.Tables[name], declared)) Displace(group, state.Tables[name], life.Began);
+            var isAdopted = EarlyRows.TryAdopt(group, state.Tables[name], declared);
+            if (!isAdopted && !declared.Placement.IsByCluster) early = EarlyRows.TakeOut(group, state.Tables[name], life);
+            if (!isAdopted && early is null) Displace(group, state.Tables[name], life.Began);
         }
         else if (earlier is not null || life.Renames is not null)
         {
@@ -199,6 +202,7 @@ internal static class SchemaFollowing
         if (declared.Placement.IsByCluster) return;
         ResidencyResolution.Follow(group, new SchemaEdit.EnsureTable(spec with { Residency = kept?.Residency ?? spec.Residency }, Declared: true));
         if (state.HasBorders) Scrubbing.Follow(group, table, null);
+        foreach (var (change, stamp) in early ?? []) group.Apply(group.Find(table, change.Key), change, stamp);
 
         // A node that was away has written to the earlier life meanwhile, and the others take those writes for the new one.
         if (hadName) MissedRows.TakeUp(group, table);

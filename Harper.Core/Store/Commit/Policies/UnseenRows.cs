@@ -27,7 +27,7 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
         if (table.Definition.IsAgreed || HiddenTables.Has(table.Name) || group.State.Tables.ContainsKey(into) || !MayHaveAny(table)) return;
         List<(RecordKey Key, Row Row)> unseen = [];
         var bytes = 0L;
-        foreach (var (key, row) in RowsOf(table).Where(each => IsUnseen(each.Row)))
+        foreach (var (key, row) in RowsOf(group, table).Where(each => IsUnseen(each.Row)))
         {
             unseen.Add((key, row));
             if ((bytes += row.Value.Values.Length) <= MaxBytes && unseen.Count <= MaxRows) continue;
@@ -77,7 +77,8 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
         return new Row(row.Latest, Alive: true, here, [], [], row.ExpiresAt);
     }
 
-    private IEnumerable<(RecordKey Key, Row Row)> RowsOf(TableState table)
+    /// <summary>The rows of a table, with the changes of this group.</summary>
+    public static IEnumerable<(RecordKey Key, Row Row)> RowsOf(CommitGroup group, TableState table)
     {
         foreach (var row in group.Touched)
             if (row.Table == table && row.Current is { } current) yield return (row.Key, current);
