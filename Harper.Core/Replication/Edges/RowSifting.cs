@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
@@ -71,8 +72,8 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     private bool Passes(LoggedTransaction entry, in LoggedChange logged, DatabaseCatalog catalog)
     {
         var change = logged.Change;
-        if (catalog.FindRows(change.Table) is not { } table || !table.Allows(TableFeature.RowFilter) || !LocalTables.MayPass(catalog, table.Name, plan.Filter))
-            return false;
+        if (TableOf(catalog, change.Table) is not { } table || !table.Allows(TableFeature.RowFilter)) return false;
+        if (!LocalTables.MayPass(catalog, table.Name, plan.Filter)) return false;
 
         // An old change must not go to an edge again, because the word that its row has left might not follow. What an edge logs out of order is a hub's.
         if (_toEdge ? entry.Position <= plan.RowsAfter : double.IsNaN(entry.Previous)) return false;
@@ -83,9 +84,14 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         // A write of the edge was refused, or has met a row or a delete of which the edge knows nothing.
         var mayBeAstray = _toEdge && !was && !stays && entry.Stamp.Origin == filter.Edge;
         if (mayBeAstray && IsAstray(logged, entry.Stamp, read(table, change.Key), condition)) Replace(table, change.Key, condition, entry.Stamp);
+
+        // An edge that does not get the row as of a Raft commit gets its present state. It then knows that it is ahead, and delays its reads.
+        var isDecided = _toEdge && AgreedOrigin.Is(entry.Stamp.Origin);
+        if (isDecided && !stays && note.Kind.HasFlag(RowNoteKind.Superseded) && condition.IsSetBy(change.Value))
+            SendPresent(table, change.Key, condition, entry.Stamp);
         if (!logged.IsTaken) return false;
         if (!was && !stays) return !_toEdge && note.Kind.HasFlag(RowNoteKind.Given);
-        if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, change.Key, condition, note.Kind.HasFlag(RowNoteKind.Given));
+        if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, change.Key, condition, note.Kind.HasFlag(RowNoteKind.Given), isDecided);
         var isMissed = _missed.Count > 0 && (stays ? _missed.Contains((table.Name, change.Key)) : _missed.Remove((table.Name, change.Key)));
         if (stays || !_toEdge) return !isMissed;
 
@@ -96,6 +102,7 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         // A delete alone leaves the edge the patches that are newer, and a later delete of such a rest is not the edge's to hear.
         var isEnough = isDelete && (now is null || (!now.HasValues && now.Base == entry.Stamp));
         if (!condition.Matches(now) && !isEnough) Leave(table, change.Key, condition, now, entry.Stamp);
+        else if (isDecided && !isDelete) AddRow(table, change.Key, now!);
         return isDelete;
     }
 
@@ -105,13 +112,29 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
 
     /// <summary>Returns false, because the row holds the change.</summary>
     /// <param name="isGiven">An edge has made the row its own, so its hub gets it even if it has been given away since.</param>
-    private bool Enter(TableDefinition table, RecordKey key, RowCondition condition, bool isGiven)
+    private bool Enter(TableDefinition table, RecordKey key, RowCondition condition, bool isGiven, bool isDecided)
     {
         var row = read(table, key);
         if (condition.Matches(row)) AddRow(table, key, row!);
         else if (isGiven && row is not null) AddRow(table, key, row, upTo: condition.DecidedBy(row));
         else _missed.Add((table.Name, CopyWalk.Owned(key)));
+        if (isDecided && row is not null && !condition.Matches(row)) Leave(table, key, condition, row, row.Latest);
         return false;
+    }
+
+    private void SendPresent(TableDefinition table, RecordKey key, RowCondition condition, Stamp stamp)
+    {
+        var row = read(table, key);
+        if (condition.Matches(row)) AddRow(table, key, row!);
+        else Leave(table, key, condition, row, stamp);
+    }
+
+    /// <summary>An edge that lags passes through each rewrite, so it also needs the rows of one that a later one has replaced.</summary>
+    private static TableDefinition? TableOf(DatabaseCatalog catalog, TableName name)
+    {
+        if (catalog.FindRows(name) is { } table) return table;
+        var isRewrite = HiddenTables.IsStage(name.Value) && !HiddenTables.HoldsIntents(name);
+        return isRewrite && catalog.Find(HiddenTables.TargetOf(name)) is { } target ? target with { Name = name } : null;
     }
 
     /// <summary>The edge has a change that this node has not taken, so it must lose its row, and get this node's if that is its own.</summary>

@@ -16,7 +16,7 @@ internal sealed partial class PgDefining
         if (dependencies.IsEmpty && draft.Fills.Count == 0) return [];
         var (filters, unreachable) = await Filters.CollectAsync(database.Name, cancellation).ConfigureAwait(false);
         dependencies.Check(filters);
-        if (unreachable is not [])
+        if (unreachable is not [] && !dependencies.IsEmpty)
         {
             draft.Notices.Add(("01000", $"could not read the replication filters of {string.Join(", ", unreachable)}: "
                 + "if they name this table, update them before these nodes reconnect"));

@@ -172,6 +172,9 @@ internal static class EdgeResolution
     private static bool Leave(CommitGroup group, RowFilter filter, in Change change, Stamp stamp, bool isRefusal)
     {
         if (filter.Edge != group.State.Self || !group.State.Tables.TryGetValue(change.Table, out var table)) return false;
+
+        // The rest of that commit is still to come, and a linearizable read must wait for it.
+        if (Agreement.AgreedOrigin.Is(stamp.Origin)) RemoteResolution.Saw(group, stamp);
         if (!table.Definition.Allows(TableFeature.RowFilter) || group.Find(table, change.Key) is not { Current: { IsGoneHere: false } current } row)
             return false;
 

@@ -50,7 +50,11 @@ internal sealed class RowCondition
     public static ulong? TagOf(string attribute, Row? row)
     {
         if (row is not { HasValues: true } || Counter.Visible(row, attribute) is not { IsEmpty: false } value) return null;
-        var reader = new ValueReader(value.Span);
+        return TagOf(attribute, new ValueReader(value.Span));
+    }
+
+    private static ulong? TagOf(string attribute, ValueReader reader)
+    {
         return reader.Kind switch
         {
             ValueKind.Text => TagOf(attribute, reader.ReadText()),
@@ -64,6 +68,10 @@ internal sealed class RowCondition
     public bool IsAmong(ImmutableArray<ulong> tags) => tags.Any(_tags.Contains);
 
     public bool Matches(Row? row) => TagOf(Attribute, row) is { } tag && _tags.Contains(tag);
+
+    /// <summary>Whether a put or a patch gives the attribute one of the values.</summary>
+    public bool IsSetBy(in EncodedRecord change) =>
+        RecordReader.TryFind(change, Attribute, out var value) && TagOf(Attribute, new ValueReader(value)) is { } tag && _tags.Contains(tag);
 
     public Standing StandingOf(Row? row) =>
         Matches(row) ? Standing.Own

@@ -18,6 +18,9 @@ internal enum RowNoteKind : byte
 
     /// <summary>An edge made the change to a row of its own. The change is given even if the filter is another by then, so that it is not lost.</summary>
     Given = 4,
+
+    /// <summary>The row had a newer change already, so the tags do not say whose it was at this one.</summary>
+    Superseded = 8,
 }
 
 /// <summary>
@@ -33,6 +36,7 @@ internal sealed record RowNote(ImmutableArray<ulong> Before, ImmutableArray<ulon
     {
         var isWhole = before is null || (after is { Patched.IsEmpty: true, Adds.IsEmpty: true } && after.Base == stamp);
         var kind = (before is null ? RowNoteKind.New : RowNoteKind.None) | (isWhole ? RowNoteKind.Whole : RowNoteKind.None);
+        if (before?.Latest > stamp) kind |= RowNoteKind.Superseded;
         return new RowNote(TagsOf(attributes, before), TagsOf(attributes, after), kind);
     }
 
