@@ -1,5 +1,6 @@
 using Harper.Actors.Postgres;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Tests.Components;
 using Harper.Tests.Support;
 using Xunit;
@@ -197,7 +198,7 @@ public sealed class IsolationSpecs(Voters voters) : IClassFixture<Voters>
 
     private async Task<PgProbe> CreateAsync()
     {
-        await Wait.UntilAsync(() => voters.Nodes.TrueForAll(node => node.Running.Data!.AllKnowWriteIntents), "all nodes have met");
+        await Wait.UntilAsync(() => voters.Nodes.TrueForAll(node => node.Running.Data!.ClusterRuns(ClusterVersion.V040)), "all nodes have met");
         var probe = await LogInAsync(voters.Nodes[1].Address);
         await RunAsync(probe, """
             DROP TABLE IF EXISTS toy, child, parent;
