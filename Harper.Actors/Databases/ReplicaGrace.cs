@@ -24,13 +24,17 @@ internal sealed class ReplicaGrace
         Volatile.Write(ref _lastEnd, _ends[database] = now + PeriodMs);
     }
 
-    public async ValueTask WaitAsync(Func<DatabaseName, bool> isNeeded, CancellationToken cancellation)
+    /// <param name="named">The tables that the request needs, or null if it may need any.</param>
+    public async ValueTask WaitAsync(List<(DatabaseName Database, TableName Table)>? named, CancellationToken cancellation)
     {
         foreach (var (database, end) in _ends)
         {
-            if (!isNeeded(database.Name)) continue;
             var left = TimeSpan.FromMilliseconds(end - Environment.TickCount64);
-            await database.WaitUntilAsync(() => database.Replica().Allows(ReplicaUse.Read), left, cancellation).ConfigureAwait(false);
+            await database.WaitUntilAsync(() => IsReadable(database), left, cancellation).ConfigureAwait(false);
         }
+
+        bool IsReadable(IDatabaseHandle database) => named is null
+            ? database.Replica().Allows(ReplicaUse.Read)
+            : named.TrueForAll(one => one.Database != database.Name || database.Replica().Allows(ReplicaUse.Read, database.Engine.Catalog.Find(one.Table)));
     }
 }

@@ -29,8 +29,12 @@ internal sealed class NamedTables(IDatabaseDirectory databases, MemoryBudget mem
         }
     }
 
+    /// <summary>The tables that must be complete on this node for an operation. Null: any may be needed.</summary>
+    public List<(DatabaseName Database, TableName Table)>? NeededBy(string operation, OperationFields fields) =>
+        operation is "get_backup" or "create_backup" or "verify_database" or "table_digest" ? null : ReadBy(operation, fields, withTarget: true);
+
     /// <summary>The tables whose records an operation returns. Null if they are not known before it runs.</summary>
-    public List<(DatabaseName Database, TableName Table)>? ReadBy(string operation, OperationFields fields)
+    public List<(DatabaseName Database, TableName Table)>? ReadBy(string operation, OperationFields fields, bool withTarget = false)
     {
         try
         {
@@ -43,7 +47,7 @@ internal sealed class NamedTables(IDatabaseDirectory databases, MemoryBudget mem
             if (operation == "sql")
             {
                 var statement = SqlStatement.Parse(fields, memory);
-                return statement is { Target: not null, Named.Count: 1 } ? [] : statement.Named.ConvertAll(each => (each.Database, each.Table));
+                return !withTarget && statement is { Target: not null, Named.Count: 1 } ? [] : statement.Named.ConvertAll(each => (each.Database, each.Table));
             }
 
             if (!operation.StartsWith("search_by_", StringComparison.Ordinal) && operation is not ("read_blob" or "export_records")) return [];

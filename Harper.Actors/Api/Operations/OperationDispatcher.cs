@@ -98,8 +98,7 @@ public sealed partial class OperationDispatcher(
             if (origin != CallOrigin.Socket) UnsupportedFields.Refuse(entry.Name, fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
             if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) mode = ReadMode.Current;
-            if (entry.Name is "sql" or "get_backup" or "create_backup" or "verify_database")
-                await Reads.AwaitReplicasAsync(null, deadline.Token).ConfigureAwait(false);
+            if (Reads.AwaitReplicas) await Reads.AwaitReplicasAsync(Tables?.NeededBy(entry.Name, fields), deadline.Token).ConfigureAwait(false);
             if (Reads.NeedPreparing(mode) && (origin != CallOrigin.Socket || mode == ReadMode.Current))
                 call = call with { Caller = await Reads.PrepareAsync(caller, mode, Tables?.ReadBy(entry.Name, fields), deadline.Token).ConfigureAwait(false) };
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);

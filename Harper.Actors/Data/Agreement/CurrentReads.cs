@@ -21,14 +21,14 @@ internal readonly struct CurrentReads(IDatabaseDirectory databases, AgreedTables
     /// <inheritdoc cref="ReadLeases.AllowFastPath(DatabaseName, TableName)"/>
     public bool AllowFastPath(DatabaseName database, TableName table) => agreed?.Leases.AllowFastPath(database, table) != false;
 
-    public bool NeedPreparing(ReadMode mode) => databases is DatabaseDirectory { Grace.IsRunning: true } || NeedLeader(mode);
+    public bool AwaitReplicas => databases is DatabaseDirectory { Grace.IsRunning: true };
+
+    public bool NeedPreparing(ReadMode mode) => AwaitReplicas || NeedLeader(mode);
 
     /// <inheritdoc cref="ReplicaGrace"/>
     /// <param name="named">The tables that the request reads, or null if it may read any.</param>
     public ValueTask AwaitReplicasAsync(List<(DatabaseName Database, TableName Table)>? named, CancellationToken cancellation) =>
-        databases is DatabaseDirectory { Grace: { IsRunning: true } grace }
-            ? grace.WaitAsync(database => named?.Exists(one => one.Database == database) != false, cancellation)
-            : default;
+        databases is DatabaseDirectory { Grace: { IsRunning: true } grace } ? grace.WaitAsync(named, cancellation) : default;
 
     private bool NeedLeader(ReadMode mode) => agreed is not null && (mode == ReadMode.Current || (mode == ReadMode.Default && agreed.Leases.AreInUse));
 

@@ -64,9 +64,12 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
         return MissingBlobs > 0 && use == ReplicaUse.Count ? ReplicaGap.Blobs : ReplicaGap.None;
     }
 
-    private static bool LacksRows(MissingRows missing, ReplicaUse use, TableDefinition? table)
+    private bool LacksRows(MissingRows missing, ReplicaUse use, TableDefinition? table)
     {
-        if (table is not null && !(IsFilledByCopy(table) && missing.Tables.Allows(table.Name))) return false;
+        if (table is not null && !IsFilledByCopy(table)) return false;
+
+        // A copy of the whole database also brings rows of the tables that stay readable.
+        if (table is not null && !missing.Tables.Allows(table.Name)) return use == ReplicaUse.TrustAbsence && Positions.Copy is { IsPartial: false };
         return use switch
         {
             ReplicaUse.Read => missing.Cause > MissingCause.Behind,
@@ -77,6 +80,7 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
             // After any other cause, the version vector shows whether the leader has all commits.
             ReplicaUse.Lead => missing.Cause == MissingCause.Repair,
             ReplicaUse.Copy => missing.Cause >= MissingCause.Restore,
+            ReplicaUse.Count => missing.Cause > MissingCause.Behind || Positions.Copy is not null,
             _ => true,
         };
     }

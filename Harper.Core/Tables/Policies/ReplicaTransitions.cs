@@ -32,17 +32,18 @@ internal static class ReplicaTransitions
         var hasNewOrigin = copy.Vector.Keys.Any(origin => !positions.Through.ContainsKey(origin));
         if (hasNewOrigin && !copy.IsPartial && positions is { Through.IsEmpty: true, Cursors.IsEmpty: true }) return Mark(positions, MissingCause.Join);
 
+        var missed = sourceFloor.Keys.Where(origin => !AgreedOrigin.Is(origin)
+            && Math.Min(sourceFloor[origin], copy.Vector.GetValueOrDefault(origin)) > positions.Through.GetValueOrDefault(origin)).ToList();
+
         // The vector shows what a strongly consistent table lacks. Any other table that has rows here stays readable.
         var established = tables.Where(table => table.Rows > 0 || table.Definition.IsAgreed).Select(table => table.Definition.Name);
         var notTaken = copy.Copied.Without(positions.Taken.GetValueOrDefault(copy.Source, TableFilter.All));
-        var added = hasNewOrigin && !positions.HasHistory ? copy.Copied : notTaken;
+        var isFirstOfOrigin = !copy.IsPartial && missed.Exists(origin => !positions.Through.ContainsKey(origin));
+        var added = isFirstOfOrigin || (hasNewOrigin && !positions.HasHistory) ? copy.Copied : notTaken;
         var filtered = TableFilter.Only(positions.GivenWhole.Values.SelectMany(ofNode => ofNode.Keys));
         var unreadable = added.Without(TableFilter.Only(established)).Or(notTaken.And(filtered));
         if (!unreadable.IsNone) return Mark(positions, MissingCause.AddedTables, unreadable);
-
-        var isBehind = sourceFloor.Any(floor => !AgreedOrigin.Is(floor.Key)
-            && Math.Min(floor.Value, copy.Vector.GetValueOrDefault(floor.Key)) > positions.Through.GetValueOrDefault(floor.Key));
-        return Mark(positions, MissingCause.Behind, isBehind ? copy.Copied : notTaken);
+        return Mark(positions, MissingCause.Behind, missed.Count > 0 ? copy.Copied : notTaken);
     }
 
     /// <param name="tables">This node's tables.</param>
@@ -51,7 +52,7 @@ internal static class ReplicaTransitions
         var isFromEdge = positions.FilterOfEdge(copy.Source) is not null;
         var isFromHarper = copy.SourceIncarnation == Incarnations.OfOriginal;
         var healed = isFromEdge || isFromHarper || copy.IsPartial ? positions : SetBack.Healed(positions);
-        if (positions.Missing is not { Cause: >= MissingCause.Restore } missing) return healed with { Missing = null };
+        if (positions.Missing is not { Cause: >= MissingCause.Restore } missing) return WithAllRows(healed);
         if (copy.IsPartial) return positions;
 
         missing = missing with { Merged = missing.Merged.Add(copy.Source) };
@@ -63,8 +64,12 @@ internal static class ReplicaTransitions
 
         var replicated = TableFilter.Only(tables.Where(table => table.Replicate != false).Select(table => table.Name));
         var left = missing.Cause == MissingCause.Join ? TableFilter.None : missing.Tables.And(replicated).Without(copy.Filter);
-        return healed with { Missing = left.IsNone ? null : missing with { Tables = left } };
+        return left.IsNone ? WithAllRows(healed) : healed with { Missing = missing with { Tables = left } };
     }
+
+    /// <summary>Called when the replica may have applied the log that its source wrote during the copy.</summary>
+    public static ReplicationPositions OnCaughtUp(ReplicationPositions positions) =>
+        positions is { Missing.Cause: MissingCause.Behind, Copy: null, Rest: null } ? positions with { Missing = null } : positions;
 
     /// <summary>Whether a copy from this peer can bring missing rows.</summary>
     /// <param name="hasRecovered">The peer says that it is complete, and has sent no copy since it said so.</param>
@@ -90,4 +95,9 @@ internal static class ReplicaTransitions
         if (!isByOperator && positions.Missing is { Merged.IsEmpty: false }) positions = SetBack.Healed(positions);
         return positions with { Missing = null, MayHaveLostRows = mayHaveLost };
     }
+
+    /// <summary>The rows that were created during the copy may still be in the source's log.</summary>
+    private static ReplicationPositions WithAllRows(ReplicationPositions positions) => positions.Missing is { } missing
+        ? OnCaughtUp(positions with { Missing = new MissingRows(MissingCause.Behind, TableFilter.All, missing.Since) })
+        : positions;
 }

@@ -75,7 +75,7 @@ public sealed class CopyAndPositionSpecs : IDisposable
         Chunk("k", Copied(A, 500, Put("k", ("x", 1))));
         Chunk("l", Copied(A, 501, Put("l", ("x", 2))));
         Assert.Equal(1, store.Unsynced);
-        _database.Write(Insert("mine", ("x", 9)));
+        _database.Write(Upsert("mine", ("x", 9)));
         Assert.Equal(0, store.Unsynced);
         Chunk("m", Copied(A, _database.Now + 3_600_000_000, Put("m", ("x", 3))));
         Assert.Equal(0, store.Unsynced);
@@ -170,7 +170,7 @@ public sealed class CopyAndPositionSpecs : IDisposable
         Assert.True(_database.Engine.Positions.Head < start + 60_000);
         Assert.Equal(2, _database.Engine.Statistics.QuarantinedTransactions);
         _database.Now = start + 30_000;
-        _database.Write(Insert("z"));
+        _database.Write(Upsert("z"));
         Assert.Equal(["id=l x=1", "id=m x=2"], [_database.Read("l"), _database.Read("m")]);
         Assert.Single(_database.Log());
     }

@@ -3,6 +3,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.Storage.Memory;
@@ -291,7 +292,13 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         Residency?.Heal();
         Expiry?.Heal();
         why = "";
-        if (ComesToRest(60_000)) return true;
+        if (ComesToRest(60_000))
+        {
+            if (_lost || _nodes.TrueForAll(node => node.Engine.Positions.Missing is null) || (ReplicasComplete() && ComesToRest(60_000))) return true;
+            why = "a replica stays incomplete: " + string.Join(", ", _nodes.Select(node => node.Engine.Positions.Missing));
+            return false;
+        }
+
         if ((!_sync || _lost) && IsQuiet() && ComparisonHeals())
         {
             Compared = true;
@@ -302,6 +309,11 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         why += "\n" + string.Join('\n', Sessions) + "\n" + string.Join('\n', _nodes.Select(Describe)) + "\n" + LastNotes;
         return false;
     }
+
+    /// <summary>Whether every replica becomes complete, or merges all others, which a node then accepts as complete.</summary>
+    private bool ReplicasComplete() => Pass(60_000, () => _nodes.TrueForAll(node => node.Engine.Positions is var positions
+        && (positions.Missing is null
+            || ReplicaTransitions.HasExhaustedSources(positions, [.. _nodes.Where(other => other != node).Select(other => other.Self)], isLeaf: false))));
 
     private bool ComesToRest(double withinMs)
     {

@@ -47,7 +47,7 @@ internal sealed class KeyLookupPolicy(OtherNodes others) : WritePolicy
         }
 
         if ((!isAnswered || mayNeedValues) && database is DatabaseHandle { Grace: { } grace })
-            await grace.WaitAsync(name => name == database.Name, write.Cancellation).ConfigureAwait(false);
+            await grace.WaitAsync([.. writes.Select(each => (database.Name, each.Table)).Distinct()], write.Cancellation).ConfigureAwait(false);
         return request with { ExistsOnPeer = exists };
     }
 

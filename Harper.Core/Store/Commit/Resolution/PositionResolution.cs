@@ -49,6 +49,7 @@ internal static class PositionResolution
             // The source of the last copy is gone, and no other node can tell what its log had beyond the copied rows.
             Rest = positions.Rest?.Source == peer ? null : positions.Rest,
         };
+        group.Positions = ReplicaTransitions.OnCaughtUp(group.Positions);
         return new CommitResult.Applied(true);
     }
 
@@ -181,7 +182,7 @@ internal static class PositionResolution
             },
             PositionUpdate.DropCursor drop => positions with { Cursors = positions.Cursors.Remove(drop.Issuer) },
             PositionUpdate.CaughtUp caught => positions.Rest is { } rest && rest.Source == caught.Source && rest.Head <= caught.Head
-                ? positions with { Rest = null } : positions,
+                ? ReplicaTransitions.OnCaughtUp(positions with { Rest = null }) : positions,
             PositionUpdate.Restored when group.State.Name.IsSystem || positions.PeerIncarnations.IsEmpty => SetBack.Restored(positions),
             PositionUpdate.Restored => ReplicaTransitions.Mark(SetBack.Restored(positions), MissingCause.Restore),
             PositionUpdate.RowsElsewhere => ReplicaTransitions.OnRowsElsewhere(positions),
