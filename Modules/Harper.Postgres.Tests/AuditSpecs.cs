@@ -81,6 +81,56 @@ public sealed class AuditSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Contains("\"skipped_logins\":5", lines[^1]);
     }
 
+    [Fact]
+    public async Task A_user_should_not_fill_the_log_with_statements_that_change_nothing()
+    {
+        using var user = await PrivilegeSteps.NewUserAsync(_node, "noisy", PrivilegeSteps.GrantsOn("dog"));
+        await PrivilegeSteps.RunAsync(user, $"""
+            DO $$ BEGIN FOR i IN 1..500 LOOP
+                BEGIN DROP TABLE {string.Join(',', Enumerable.Repeat(new string('x', 60), 30))};
+                EXCEPTION WHEN others THEN NULL; END;
+            END LOOP; END $$
+            """);
+        await _node.RunAsync(new { operation = "drop_user", username = "afterwards" });
+        var log = "";
+        await Wait.UntilAsync(
+            async () => (log = await File.ReadAllTextAsync(Path.Combine(_node.Root, "log", "hdb.log"))).Contains("afterwards"),
+            "the failure of another user is logged");
+        Assert.InRange(log.Split("\"user\":\"noisy\"").Length, 2, 100);
+        Assert.Contains("skipped_actions", log);
+    }
+
+    [Fact]
+    public async Task A_name_should_not_pass_for_other_fields()
+    {
+        using var probe = await PrivilegeSteps.AdminAsync(_node, """CREATE TABLE odd (); ALTER TABLE odd ADD "x drop_column=y" int""");
+        await _node.RunAsync("""{"operation": "drop_role", "id": "odd role=\"x", "a,b": 1}""");
+        await AssertLinesAsync(
+            "odd",
+            "admin postgres CREATE TABLE success database=data name=odd",
+            "admin postgres ALTER TABLE success database=data name=odd add_column=\"x drop_column=y\"",
+            "admin http drop_role failed 404 id=\"odd role=\"\"x\" with \"a,b\"");
+    }
+
+    [Fact]
+    public async Task Only_statements_on_temporary_objects_should_leave_no_line()
+    {
+        using var probe = await PrivilegeSteps.AdminAsync(_node, "CREATE TEMP TABLE sums_temp (n int); CREATE INDEX ON sums_temp (n)");
+        await PrivilegeSteps.RunAsync(probe, "CREATE MATERIALIZED VIEW sums AS SELECT 1 AS n; CREATE UNIQUE INDEX ON sums (n)");
+        await PrivilegeSteps.RunAsync(probe, "REFRESH MATERIALIZED VIEW CONCURRENTLY sums");
+        string[] actions = ["CREATE MATERIALIZED VIEW", "CREATE INDEX", "REFRESH MATERIALIZED VIEW"];
+        await AssertLinesAsync("sums", Array.ConvertAll(actions, action => $"admin postgres {action} success database=data name=sums"));
+    }
+
+    [Theory]
+    [InlineData("sign_certificate", "success")]
+    [InlineData("export_records", "failed 400")]
+    public async Task An_operation_that_hands_out_data_or_trust_should_leave_a_line(string operation, string outcome)
+    {
+        await _node.RunAsync(new { operation });
+        await AssertLinesAsync(operation, $"admin http {operation} {outcome}");
+    }
+
     private async Task AssertLinesAsync(string about, params string[] expected)
     {
         List<JsonObject> lines = [];

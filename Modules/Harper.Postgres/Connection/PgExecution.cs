@@ -84,7 +84,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         var definition = (PgDefinition)portal.Prepared.Statement;
         if (definition is PgDefinition.Maintain { Tag: "CHECKPOINT" }) return CheckpointAsync();
         if (definition.Warning is { } warning) _replies.Warning("01000", warning);
-        return session.Audit.RecordAsync(definition, new PgDefining(session, _replies, portal, isLast).RunAsync().AsTask());
+        return session.Audit.RecordAsync(definition, new PgDefining(session, _replies, portal, isLast));
     }
 
     /// <summary>With asynchronous durability, commits may not have reached the disk yet.</summary>

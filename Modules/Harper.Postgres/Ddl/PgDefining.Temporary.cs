@@ -5,6 +5,9 @@ namespace Harper.Actors.Postgres;
 
 internal sealed partial class PgDefining
 {
+    /// <summary>The statement has run, and has changed only temporary objects.</summary>
+    public bool IsTemporary { get; private set; }
+
     private bool IsOfTemporaryObjects()
     {
         if (TemporaryDefinitions.CreatesOne(_statement, _transaction.Settings)) return true;
@@ -31,10 +34,12 @@ internal sealed partial class PgDefining
             _transaction.Define(_transaction.Pending with { Temporary = TemporaryObjects.In(name) });
         }
 
-        return await ChangeAsync(database, draft =>
+        var tag = await ChangeAsync(database, draft =>
         {
             Definitions.Apply(draft, _statement);
             if (!TemporaryDefinitions.NeedsNoPrivilege(draft, _statement)) Admit(name);
         }, _cancellation).ConfigureAwait(false);
+        IsTemporary = _transaction.Pending.Schema is not { Changes.IsEmpty: false };
+        return tag;
     }
 }

@@ -18,16 +18,14 @@ internal sealed class DdlAudit(PgSession session)
     public AuditEvent EventOf(string action, string target) =>
         new(session.Transaction.Settings.User, AuditSource.Of("postgres", session.Remote.Address), action, target);
 
-    public async Task<string> RecordAsync(PgDefinition statement, Task<string> running)
+    public async Task<string> RecordAsync(PgDefinition statement, PgDefining defining)
     {
-        if (statement is Maintain) return await running.ConfigureAwait(false);
-        var audited = EventOf(statement.Tag, $"database={session.Transaction.Settings.Database} name={NamesOf(statement)}{DetailsOf(statement)}");
+        if (statement is Maintain) return await defining.RunAsync().ConfigureAwait(false);
+        var audited = EventOf(statement.Tag, $"database={Quote(session.Transaction.Settings.Database)} name={NamesOf(statement)}{DetailsOf(statement)}");
         try
         {
-            var tag = await running.ConfigureAwait(false);
-
-            // It has changed only temporary objects. CREATE INDEX may have committed by itself.
-            if (session.Transaction.Pending is { Schema: null, Temporary: not null } && statement is not CreateIndex) return tag;
+            var tag = await defining.RunAsync().ConfigureAwait(false);
+            if (defining.IsTemporary) return tag;
             if (_pending.Count < MaxPending) _pending.Add((audited, session.Transaction.LastSavepoint));
             else _log.Write(audited, AuditOutcome.Unknown);
             return tag;
@@ -65,32 +63,36 @@ internal sealed class DdlAudit(PgSession session)
         _log.Write(audited, state switch { "42501" => AuditOutcome.Denied, "40003" => AuditOutcome.Unknown, _ => AuditOutcome.Failed }, state);
     }
 
+    private static string Quote(string? name) => AuditedOperations.Quote(name);
+
+    private static string Quote(PgName name) => AuditedOperations.Quote(name.Value, isInPath: true);
+
     private static string DetailsOf(PgDefinition statement) => statement switch
     {
-        CreateIndex { Name: { } index } => $" index={index}",
+        CreateIndex { Name: { } index } => $" index={Quote(index)}",
         RoutineDefinition.RenameRoutine rename => DetailOf(rename.Step),
-        RoutineDefinition.SetOwner change => $" owner={change.Owner}",
-        RoutineDefinition.SetPrivilege change => $" users={string.Join(',', change.Users)}",
-        TriggerDefinition trigger => $" trigger={trigger.Name}",
+        RoutineDefinition.SetOwner change => $" owner={Quote(change.Owner)}",
+        RoutineDefinition.SetPrivilege change => $" users={string.Join(',', change.Users.Select(Quote))}",
+        TriggerDefinition trigger => $" trigger={Quote(trigger.Name)}",
         Alter alter => string.Concat(alter.Steps.Select(DetailOf)),
         _ => "",
     };
 
     private static string DetailOf(PgAlteration step) => step switch
     {
-        PgAlteration.Rename { IsOfSchema: true } move => $" set_schema={move.To}",
-        PgAlteration.Rename rename => $" rename_to={rename.To}",
-        SetTriggerMode change => $" trigger={change.Name ?? "*"} mode={change.Mode.ToString().ToLowerInvariant()}",
-        PgAlteration.Ignored { Owner: { } owner } => $" owner={owner}",
-        PgAlteration.AddColumn add => $" add_column={add.Name}",
-        PgAlteration.DropColumn drop => $" drop_column={drop.Column}",
-        PgAlteration.RenameColumn rename => $" rename_column={rename.Column} to={rename.To}",
+        PgAlteration.Rename { IsOfSchema: true } move => $" set_schema={Quote(move.To)}",
+        PgAlteration.Rename rename => $" rename_to={Quote(rename.To)}",
+        SetTriggerMode change => $" trigger={(change.Name is null ? "*" : Quote(change.Name))} mode={change.Mode.ToString().ToLowerInvariant()}",
+        PgAlteration.Ignored { Owner: { } owner } => $" owner={Quote(owner)}",
+        PgAlteration.AddColumn add => $" add_column={Quote(add.Name)}",
+        PgAlteration.DropColumn drop => $" drop_column={Quote(drop.Column)}",
+        PgAlteration.RenameColumn rename => $" rename_column={Quote(rename.Column)} to={Quote(rename.To)}",
         PolicyStep policy => policy.AuditDetail(),
-        PgAlteration.SetType change => $" alter_column={change.Column}",
-        PgAlteration.SetDefault change => $" alter_column={change.Column}",
-        PgAlteration.SetRequired change => $" alter_column={change.Column}",
-        PgAlteration.AddConstraint add => $" add_constraint={add.Name}",
-        PgAlteration.DropConstraint drop => $" drop_constraint={drop.Name}",
+        PgAlteration.SetType change => $" alter_column={Quote(change.Column)}",
+        PgAlteration.SetDefault change => $" alter_column={Quote(change.Column)}",
+        PgAlteration.SetRequired change => $" alter_column={Quote(change.Column)}",
+        PgAlteration.AddConstraint add => $" add_constraint={Quote(add.Name)}",
+        PgAlteration.DropConstraint drop => $" drop_constraint={Quote(drop.Name)}",
         _ => "",
     };
 
@@ -117,6 +119,6 @@ internal sealed class DdlAudit(PgSession session)
             Truncate truncate => truncate.Objects,
             _ => [],
         };
-        return string.Join(',', paths.Select(path => string.Join('.', path)));
+        return string.Join(',', paths.Select(path => string.Join('.', path.Select(Quote))));
     }
 }

@@ -28,6 +28,7 @@ internal sealed class SessionControl(PgSession session) : ISessionControl
     public async Task<bool> SignalAsync(ClusterActivity activity, SessionSignal signal, long waitMilliseconds)
     {
         var audited = session.Audit.EventOf(signal.Terminates ? "pg_terminate_backend" : "pg_cancel_backend", $"pid={signal.Pid}");
+        audited = audited with { IsUnprivileged = !session.Caller.SuperUser };
         bool isFound;
         try
         {

@@ -18,7 +18,8 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
 
     private readonly Lock _gate = new();
     private long _minuteBegan = time.GetTimestamp();
-    private long _logins, _skipped;
+    private long _logins, _skipped, _skippedEvents;
+    private AuditBudget _budget = new();
 
     /// <summary>Whether a user name is really a token or a key, which must not be logged.</summary>
     public Func<string, bool> IsSecret { get; init; } = static _ => false;
@@ -27,6 +28,29 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
     public void Write(AuditEvent audited, AuditOutcome outcome, string? code = null)
     {
         if (write is null) return;
+        var line = LineOf(audited, outcome, code);
+        var mayBeChange = outcome is AuditOutcome.Success or AuditOutcome.Unknown && !audited.IsUnprivileged;
+        if (mayBeChange || TrySpend(audited.User ?? "", line.ToJsonString().Length)) Append(line);
+        else Interlocked.Increment(ref _skippedEvents);
+    }
+
+    private bool TrySpend(string user, int bytes)
+    {
+        lock (_gate)
+        {
+            RenewLimitsIfDue();
+            return _budget.TrySpend(user, bytes);
+        }
+    }
+
+    private void RenewLimitsIfDue()
+    {
+        if (time.GetElapsedTime(_minuteBegan).TotalMinutes < 1) return;
+        (_minuteBegan, _logins, _budget) = (time.GetTimestamp(), 0, new AuditBudget());
+    }
+
+    private static JsonObject LineOf(AuditEvent audited, AuditOutcome outcome, string? code)
+    {
         var line = new JsonObject
         {
             ["user"] = audited.User is { } user ? AuditedOperations.Cut(user, MaxUserChars) : null,
@@ -37,8 +61,14 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
         };
         if (code is not null) line["code"] = code;
         if (audited.Target is not "") line["target"] = AuditedOperations.Cut(audited.Target, MaxTargetChars);
+        return line;
+    }
+
+    private void Append(JsonObject line)
+    {
+        if (Interlocked.Exchange(ref _skippedEvents, 0) is > 0 and var events) line["skipped_actions"] = events;
         if (Interlocked.Exchange(ref _skipped, 0) is > 0 and var skipped) line["skipped_logins"] = skipped;
-        write(line.ToJsonString());
+        write?.Invoke(line.ToJsonString());
     }
 
     public void WriteFailedLogin(string? user, AuditSource source) => WriteLimited(new AuditEvent(user, source, "login"), AuditOutcome.Denied, null);
@@ -65,11 +95,11 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
         bool isWithinLimit;
         lock (_gate)
         {
-            if (time.GetElapsedTime(_minuteBegan).TotalMinutes >= 1) (_minuteBegan, _logins) = (time.GetTimestamp(), 0);
+            RenewLimitsIfDue();
             isWithinLimit = ++_logins <= MaxLoginsPerMinute;
         }
 
-        if (isWithinLimit) Write(audited, outcome, code);
+        if (isWithinLimit) Append(LineOf(audited, outcome, code));
         else Interlocked.Increment(ref _skipped);
     }
 

@@ -17,4 +17,8 @@ internal readonly record struct AuditSource(string Api, string Address)
 
 /// <summary>Who has tried what.</summary>
 /// <param name="Target">The names of what it concerns. It never has a secret or the values of rows.</param>
-internal sealed record AuditEvent(string? User, AuditSource Source, string Action, string Target = "");
+internal sealed record AuditEvent(string? User, AuditSource Source, string Action, string Target = "")
+{
+    /// <summary>Any user can repeat it successfully, so it is rate limited like a failure.</summary>
+    public bool IsUnprivileged { get; init; }
+}

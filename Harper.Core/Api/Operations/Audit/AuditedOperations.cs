@@ -19,7 +19,10 @@ internal static class AuditedOperations
         "transfer_leadership", "set_preferred_leaders", "set_read_leases", "accept_data_loss",
         "create_join_token", "add_node", "add_node_back", "update_node", "remove_node", "replace_node", "move_node", "run_alone", "reset_consensus",
         "configure_cluster", "cluster_set_routes", "cluster_delete_routes", "set_link", "pause_link", "resume_link",
-        "delete_audit_logs_before", "delete_transaction_logs_before", "export_local", "export_to_s3", "get_backup", "end_session");
+        "delete_audit_logs_before", "delete_transaction_logs_before", "export_local", "export_to_s3", "get_backup", "end_session",
+        "create_csr", "sign_certificate", "get_ssh_key", "export_records", "create_backup", "csv_file_load", "csv_url_load", "import_from_s3",
+        "package_component", "get_deployment_payload", "delete_deployment_payload", "restart", "restart_service", "remove_node_back",
+        "delete_records_before", "resync_database", "hand_in_writes", "clear_quarantine");
 
     /// <summary>Only these fields show their values, so a new field with a secret is safe by default.</summary>
     private static readonly string[] Shown =
@@ -35,10 +38,21 @@ internal static class AuditedOperations
     public static string TargetOf(OperationFields fields)
     {
         var shown = Shown.Where(name => fields.Element(name) is { ValueKind: not (JsonValueKind.Object or JsonValueKind.Array) }).ToList();
-        var parts = shown.ConvertAll(name => $"{name}={Cut(fields.Text(name) ?? fields.Element(name)!.Value.GetRawText(), MaxValueChars)}");
+        var parts = shown.ConvertAll(name => $"{name}={Quote(fields.Text(name) ?? fields.Element(name)!.Value.GetRawText())}");
         var others = fields.All.Keys.Except([.. shown, "operation", "requestId"]).ToList();
-        if (others.Count > 0) parts.Add($"with {string.Join(',', others)}");
+        if (others.Count > 0) parts.Add($"with {string.Join(',', others.Select(name => Quote(name)))}");
         return string.Join(' ', parts);
+    }
+
+    /// <summary>Quotes a name as SQL does, if it could be mistaken for several names or for other fields.</summary>
+    /// <param name="isInPath">A dot separates it from other names.</param>
+    public static string Quote(string? name, bool isInPath = false)
+    {
+        name = Cut(name ?? "", MaxValueChars);
+        return name.All(IsPlain) ? name : $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+        bool IsPlain(char letter) =>
+            char.IsLetterOrDigit(letter) || letter is '_' or '-' or '@' or '/' or ':' or '+' || (letter == '.' && !isInPath);
     }
 
     public static string Cut(string text, int most) =>

@@ -1,4 +1,5 @@
 using Harper.Core.Schema;
+using static Harper.Core.Operations.AuditedOperations;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -22,10 +23,10 @@ internal abstract record PolicyStep : PgAlteration
     {
         Switch { IsEnabled: { } isEnabled } => $" row_security={(isEnabled ? "on" : "off")}",
         Switch change => $" force_row_security={(change.IsForced == true ? "on" : "off")}",
-        Define define => $" policy={define.Name}",
-        RenamePolicy rename => $" policy={rename.Name} rename_to={rename.To}",
-        Remove remove => $" policy={remove.Name}",
-        _ => $" policy={((Describe)this).Name}",
+        Define define => $" policy={Quote(define.Name)}",
+        RenamePolicy rename => $" policy={Quote(rename.Name)} rename_to={Quote(rename.To)}",
+        Remove remove => $" policy={Quote(remove.Name)}",
+        _ => $" policy={Quote(((Describe)this).Name)}",
     };
 }
 
