@@ -74,7 +74,12 @@ internal sealed class OperationsComposition
                 RightsOf = caller => LastingRights.Of(users, sessions, caller),
             },
         };
-        var changes = new UserChanges { IsHeldByPeople = authentication.Passes.People.Roles.IsHeld };
+        var changes = new UserChanges
+        {
+            IsHeldByPeople = authentication.Passes.People.Roles.IsHeld,
+            IsCommonPassword = Security.People.PasswordPolicy.IsCommon,
+            SqlPrivileges = new SqlPrivileges(data),
+        };
         var parts = new UserParts(users, changes, tokens, sessions, name => Dispatcher.Catalog.Has(name));
         Resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs")) { Users = users };
         Sql = new SqlSettings(settings, RootFolder.SpoolOf(config), new PlaneShapes(), TimeProvider.System);

@@ -3,10 +3,10 @@ using Harper.Core.Unicode;
 
 namespace Harper.Core.SignIn;
 
-/// <summary>The checks on a person's new password. Stored passwords are never checked again.</summary>
+/// <summary>The checks on a new password. Stored passwords are never checked again.</summary>
 internal static class PasswordRules
 {
-    private const int MaxLength = 1024;
+    private const int AdvisedLength = 8, MaxLength = 1024;
 
     private const int MaxTrivialPattern = 4;
 
@@ -25,12 +25,23 @@ internal static class PasswordRules
     /// <exception cref="OperationError">400: it is among the first that somebody would guess.</exception>
     public static void RequireUncommon(string password, string user, Func<string, bool> isCommon)
     {
+        if (WhyGuessable(password, [user[1..], user.Split('@')[1]], isCommon) is { } reason) throw OperationError.Bad(reason);
+    }
+
+    /// <summary>The warning for a password that an operator sets, or null.</summary>
+    public static string? WhyWeak(string password, string user, Func<string, bool> isCommon) => password.Length < AdvisedLength
+        ? $"This password has fewer than {AdvisedLength} characters: {Advice}"
+        : WhyGuessable(password, [user], isCommon);
+
+    private static string? WhyGuessable(string password, string[] names, Func<string, bool> isCommon)
+    {
         var lower = Normalization.ToNfc(password).ToLowerInvariant();
-        if (IsName(lower, user[1..]) || IsName(lower, user.Split('@')[1]))
-            throw OperationError.Bad($"This password is too similar to the account name: {Advice}");
+        if (Array.Exists(names, name => IsName(lower, name.ToLowerInvariant())))
+            return $"This password is too similar to the account name: {Advice}";
         var pattern = RepeatedPart(lower);
         if (pattern.Length <= MaxTrivialPattern || IsSequence(lower) || isCommon(lower) || isCommon(pattern))
-            throw OperationError.Bad($"This password is too common: {Advice}");
+            return $"This password is too common: {Advice}";
+        return null;
     }
 
     /// <summary>Digits, punctuation and repetition do not disguise a name.</summary>

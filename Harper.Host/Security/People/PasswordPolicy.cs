@@ -16,11 +16,13 @@ internal sealed class PasswordPolicy(AccessDatabase database, long minLength, bo
 
     private bool IsNewInstallation => !database.Has(AccessDatabase.Persons);
 
+    public static bool IsCommon(string lowercase) => Common.Value.Contains(lowercase);
+
     public void Require(string password, string user)
     {
         PasswordRules.RequireLength(password, minLength);
         if (refusesCommon ?? (IsNewInstallation || database.Find<Setting>(AccessDatabase.Defaults, RefuseCommon) is { Enabled: true }))
-            PasswordRules.RequireUncommon(password, user, Common.Value.Contains);
+            PasswordRules.RequireUncommon(password, user, IsCommon);
     }
 
     /// <summary>Must run before the first person is stored.</summary>

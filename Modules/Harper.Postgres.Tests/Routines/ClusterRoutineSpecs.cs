@@ -171,6 +171,22 @@ public sealed class ClusterRoutineSpecs(Voters voters) : IClassFixture<Voters>
         Assert.Equal("23", await admin.RowsAsync("SELECT count(*) FROM mail"));
     }
 
+    [Fact]
+    public async Task Dropping_a_user_on_any_node_should_revoke_its_grants_everywhere()
+    {
+        using var admin = await OpenAsync(0);
+        await RunAsync(admin, "CREATE FUNCTION lent() RETURNS int RETURN 1");
+        foreach (var node in voters.Nodes)
+        {
+            var user = new { operation = "add_user", role = "super_user", username = "guest", password = SecuredNode.Password, active = true };
+            await node.CallAsync(user);
+            using var local = await LogInAsync(node.Address);
+            await RunAsync(local, "GRANT EXECUTE ON FUNCTION lent TO guest");
+            await node.CallAsync(new { operation = "drop_user", user.username });
+            Assert.DoesNotContain("guest", await admin.RowsAsync("SELECT lent(), proacl FROM pg_proc WHERE proname = 'lent'"));
+        }
+    }
+
     private async Task<PgProbe> NewUserAsync(string name, object permission)
     {
         var node = voters.Nodes[0];

@@ -4,6 +4,7 @@ using Harper.Actors.Users;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Operations.Users;
 
@@ -53,6 +54,12 @@ public sealed class RoleOperations(IUserStore users, UserChanges changes, IDatab
             if (users.List().FirstOrDefault(account => account.Role == id) is { } key)
                 throw new OperationError(409, $"Cannot drop role {role.Name} as {key.Username} has it: see drop_api_key");
             changes.RequireNoPeople(id);
+            if (changes.SqlPrivileges is { } privileges)
+            {
+                await privileges.RevokeAsync(call.Caller, schema => AccountReferences.WithoutRole(schema, id), cancellation)
+                    .ConfigureAwait(false);
+            }
+
             await users.RemoveRoleAsync(id, cancellation).ConfigureAwait(false);
             return OperationAnswer.Message($"{role.Name} successfully deleted");
         }, cancellation).ConfigureAwait(false);
@@ -67,7 +74,7 @@ public sealed class RoleOperations(IUserStore users, UserChanges changes, IDatab
 
     private void Check(OperationCall call, string name) => new RolePermissionCheck(CatalogOf, isOperation).Check(call.Fields, name);
 
-    private Core.Schema.DatabaseCatalog? CatalogOf(string database) => databases.Find(new DatabaseName(database))?.Engine.Catalog;
+    private DatabaseCatalog? CatalogOf(string database) => databases.Find(new DatabaseName(database))?.Engine.Catalog;
 
     private async Task<OperationAnswer> SaveAsync(UserRole role, CancellationToken cancellation)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Operations.Users;
 
@@ -18,6 +19,7 @@ internal sealed record AddUserArguments(string Username, string Password, string
         if (problems.Count == 0)
         {
             if (!IsText(fields, "username", MaxNameLength)) problems.Add("Username is invalid" + Excess(fields, "username", MaxNameLength));
+            if (fields.Text("username") == AccountReferences.DroppedUser) problems.Add("Username is reserved");
             if (!IsText(fields, "password", MaxPasswordLength)) problems.Add("Password is invalid" + Excess(fields, "password", MaxPasswordLength));
             if (!IsText(fields, "role", MaxNameLength)) problems.Add("Role is invalid" + Excess(fields, "role", MaxNameLength));
             if (Flag(fields, "active") is null) problems.Add("Active must be a boolean");

@@ -16,6 +16,11 @@ public sealed class UserChanges : IDisposable
     /// <summary>Whether people who have signed up hold the role with this id.</summary>
     internal Func<string, bool> IsHeldByPeople { get; init; } = static _ => false;
 
+    internal SqlPrivileges? SqlPrivileges { get; init; }
+
+    /// <summary>Looks a lowercase password up in the list of common ones.</summary>
+    internal Func<string, bool> IsCommonPassword { get; init; } = static _ => false;
+
     public void Dispose() => _one.Dispose();
 
     /// <exception cref="OperationError">409: dropping the role would lock people out.</exception>

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Harper.Actors.Users;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.SignIn;
 
 namespace Harper.Actors.Operations.Users;
 
@@ -26,9 +28,27 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
         return await changes.RunAsync(async () =>
         {
             await users.SaveAsync(new UserAccount(arguments.Username, Require(arguments).Id, arguments.Active, hash), cancellation).ConfigureAwait(false);
-            return OperationAnswer.Message($"{arguments.Username} successfully added");
+            string?[] warnings = [PasswordWarning(arguments.Username, arguments.Password), PrivilegeWarning(arguments.Username)];
+            var warning = string.Join(". ", warnings.OfType<string>());
+            return new OperationAnswer(200, writer =>
+            {
+                writer.WriteStartObject();
+                writer.WriteString("message", $"{arguments.Username} successfully added");
+                if (warning is not "") writer.WriteString("warning", warning);
+                writer.WriteEndObject();
+            });
         }, cancellation).ConfigureAwait(false);
     }
+
+    /// <summary>Existing programs set weak passwords, so these are accepted.</summary>
+    private string? PasswordWarning(string username, string? password) =>
+        password is null ? null : PasswordRules.WhyWeak(password, username, changes.IsCommonPassword);
+
+    /// <summary>That is intended after a restore, or if the user exists on other nodes, so it is no error.</summary>
+    private string? PrivilegeWarning(string username) => changes.SqlPrivileges?.DatabasesNaming(username).ToList() is [_, ..] names
+        ? $"This name already has SQL grants or owns objects in {string.Join(", ", names)}: "
+            + "if they were meant for someone else, drop the user and add it again"
+        : null;
 
     /// <summary>Called before the slow hashing, to refuse early, and again when no other change can come in between.</summary>
     private UserRole Require(AddUserArguments arguments)
@@ -56,7 +76,7 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
                 // A new password also ends the refresh token, to lock out anyone who knows the old password.
                 RefreshToken = hash is null ? account.RefreshToken : null,
             }, cancellation).ConfigureAwait(false);
-            return Updated(arguments.Username, true);
+            return Updated(arguments.Username, true, PasswordWarning(arguments.Username, arguments.Password));
         }, cancellation).ConfigureAwait(false);
     }
 
@@ -64,6 +84,12 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
         await changes.RunAsync(async () =>
         {
             changes.RequireAnotherSuperUser(users, other => other.Username == username, $"drop {username}");
+            if (users.Find(username) is { IsKey: false } && changes.SqlPrivileges is { } privileges)
+            {
+                await privileges.RevokeAsync(call.Caller, schema => AccountReferences.WithoutUser(schema, username), cancellation)
+                    .ConfigureAwait(false);
+            }
+
             return await users.RemoveAsync(username, cancellation).ConfigureAwait(false)
                 ? OperationAnswer.Message($"{username} successfully deleted")
                 : throw OperationError.NotFound($"User {username} does not exist");
@@ -84,13 +110,14 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
         return ValueTask.FromResult(new OperationAnswer(200, writer => UserJson.Write(writer, account, users.FindRole(account.Role))));
     }
 
-    private static OperationAnswer Updated(string username, bool found) => new(200, writer =>
+    private static OperationAnswer Updated(string username, bool found, string? warning = null) => new(200, writer =>
     {
         writer.WriteStartObject();
         writer.WriteString("message", found ? "updated 1 of 1 records" : "updated 0 of 1 records");
         writer.WriteNumber("txn_time", 0);
         WriteNames(writer, "update_hashes", found ? username : null);
         WriteNames(writer, "skipped_hashes", found ? null : username);
+        if (warning is not null) writer.WriteString("warning", warning);
         writer.WriteEndObject();
     });
 
