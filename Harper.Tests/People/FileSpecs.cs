@@ -99,6 +99,20 @@ public sealed class FileSpecs(TeamCluster cluster)
     }
 
     [Fact]
+    public async Task A_recent_link_should_be_reused_so_that_browsers_can_cache_the_file()
+    {
+        const string Url = "/Photo/cached.picture?link";
+        (await cluster.SendAsync(A, Admin, "PUT", "/Photo/cached", Form(Bytes(10)))).Expect(204);
+        var (first, brief) = (await LinkAsync(Admin, Url), await LinkAsync(Admin, Url + "=5"));
+        cluster.Clock.Move(TimeSpan.FromSeconds(1));
+        Assert.Equal(first, await LinkAsync(Admin, Url));
+        Assert.NotEqual(brief, await LinkAsync(Admin, Url + "=5"));
+
+        (await cluster.SendAsync(A, Admin, "PUT", "/Photo/cached.picture", Raw(Bytes(11), "image/png"))).Expect(204);
+        (await cluster.SendAsync(A, null, "GET", await LinkAsync(Admin, Url))).Expect(200);
+    }
+
+    [Fact]
     public async Task A_link_should_end_with_its_time_its_file_and_its_key()
     {
         (await cluster.SendAsync(A, Admin, "PUT", "/Photo/brief", Form(Bytes(10)))).Expect(204);

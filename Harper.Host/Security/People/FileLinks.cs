@@ -28,6 +28,8 @@ internal sealed class FileLinks(Authentication authentication, SessionTokens tok
 
     private static readonly JsonSerializerOptions Short = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
 
+    private readonly RecentLinks _recent = new();
+
     private AccessDatabase Database => authentication.Passes.People.Database;
 
     public async Task<(string Signature, long Ends)> SignAsync(
@@ -41,13 +43,17 @@ internal sealed class FileLinks(Authentication authentication, SessionTokens tok
             Claims = caller.Pass is { Session: null } ? caller.Claims ?? JsonElement.Parse("{}") : null,
             Seen = (reader.Seen is { } reads ? tokens.With(seen, reads) : seen).Text,
         };
+        var subject = JsonSerializer.SerializeToUtf8Bytes(link with { Ends = 0, Seen = null }, Short);
+        var request = $"{key.Id} {life} {Convert.ToBase64String(SHA256.HashData([.. subject, .. BytesOf(address)]))}";
+        if (_recent.Find(request, ends, clock.NowMs) is { } recent) return recent;
         var signature = Seal(link, key, address);
 
         // In a large cluster the link rather does without waiting for the file.
         if (signature.Length > LongestSignature) signature = Seal(link with { Seen = null }, key, address);
-        return signature.Length <= LongestSignature
-            ? (signature, ends)
-            : throw OperationError.Bad("The claims of this token are too long for a link: fetch the file with the token");
+        if (signature.Length > LongestSignature)
+            throw OperationError.Bad("The claims of this token are too long for a link: fetch the file with the token");
+        _recent.Add(request, signature, ends);
+        return (signature, ends);
     }
 
     public async Task<OpenedLink> OpenAsync(string signature, FileAddress address, CancellationToken cancellation)
