@@ -38,6 +38,8 @@ internal sealed record PgParts(
     public StatementCache Statements { get; } = new(Data.Databases);
 
     public ConditionalWeakTable<IDatabaseHandle, NotificationFeed> NotificationFeeds { get; } = [];
+
+    public bool? IsSuperUser(string user) => FindUser(user)?.SuperUser;
 }
 
 /// <summary>What the host knows of one connection.</summary>

@@ -78,6 +78,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             Seeded = new SessionRandom(),
             MaxConnections = _parts.Limits.Connections,
             Languages = RoutineLanguages.Instance,
+            IsSuperUser = _parts.IsSuperUser,
             FindZone = NamedZones.Find,
             MayStoreExtendedValues = UpgradeCheckOf(_parts),
             UuidTime = UuidClock.Next,

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
@@ -15,6 +16,8 @@ namespace Harper.Actors.Postgres;
 /// <summary>Runs LISTEN, UNLISTEN and NOTIFY for one session, and passes the notifications of its channels to its client (ADR 56).</summary>
 internal sealed class SessionNotifications(PgSession session) : ISessionNotifications
 {
+    private static readonly string[] WriteOperations = ["insert", "update", "upsert", "delete", "publish"];
+
     private ImmutableList<string> _channels = [];
     private (NotificationFeed Feed, NotificationQueue.Listener Listener)? _listening;
 
@@ -68,6 +71,8 @@ internal sealed class SessionNotifications(PgSession session) : ISessionNotifica
         DatabaseLookup.RefuseOwnSchema(Name);
         if (Name == DatabaseName.Mqtt || !(OwnsDatabase || HasGrant(Grants.Insert | Grants.Update | Grants.Delete)))
             throw PgError.Of("42501", "permission denied for NOTIFY: it needs write access to a table of the database");
+        if (!Array.Exists(WriteOperations, operation => SqlOperation.IsListed(session.Caller, operation)))
+            throw PgError.Of("42501", "permission denied for NOTIFY: the 'operations' list of this role allows no writes");
         RefuseSeparateCommit(Transaction.Pending);
         Transaction.PendingNotifications = Transaction.PendingNotifications.With(notification);
         session.Hold(0);

@@ -113,6 +113,9 @@ internal sealed record PgSettings(string User, string Database)
 
     public IRoutineLanguages Languages { get; init; } = null!;
 
+    /// <summary>Whether an active stored user is a super_user. Null if there is no such user.</summary>
+    public Func<string, bool?> IsSuperUser { get; init; } = _ => throw PgError.NotServed("another user's privileges in this place");
+
     /// <summary>Reads the rules of a zone by its name; null: there is none.</summary>
     public Func<string, Func<long, long>?> FindZone { get; init; } = _ => null;
 

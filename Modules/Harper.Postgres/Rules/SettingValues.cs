@@ -12,6 +12,7 @@ internal static class SettingValues
     public static string Validated(string name, string value, PgSettings current) => name.ToLowerInvariant() switch
     {
         "datestyle" => DateStyle(value, current[name]),
+        "application_name" => string.Concat(value.Select(letter => char.IsControl(letter) ? '?' : letter)),
         "client_min_messages" => MessageLevel(value),
         TextSearch.SearchConfiguration.Setting => $"{PgCatalog.Own}.{TextSearch.SearchConfiguration.Named(value, "22023").Name}",
         "timezone" when double.TryParse(value, CultureInfo.InvariantCulture, out var hours) && Math.Abs(hours) < 16 =>

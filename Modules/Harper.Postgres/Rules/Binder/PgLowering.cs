@@ -232,6 +232,7 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
     {
         var given = Array.ConvertAll(arguments, argument => argument.Offered);
         if (PgFunction.Choose(name, given) is { } choice) return choice;
+        if (name == "pg_export_snapshot") throw PgError.NotServed(name, PgCommandParser.AdviceForSnapshots, at);
         var isKnown = PgFunction.Named(name).Any() && !given.Contains(PgType.Bytea) && !given.Contains(PgType.Inet)
             && name is not ("timezone" or "parse_ident" or "array_fill") && !name.StartsWith("jsonb_path", StringComparison.Ordinal)
             && !(name == "@@" && given.Contains(PgType.Jsonb)) && !(name == "<->" && !given.Contains(PgType.Tsquery));

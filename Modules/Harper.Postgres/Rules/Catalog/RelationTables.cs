@@ -102,9 +102,14 @@ internal static class RelationTables
             select Row(
                 one.Schema, one.Name, all.Settings.User, one.Type.Oid, options.Start, options.Least, options.Most, options.Increment, options.Cycles,
                 options.Cache, one.CounterFor(all) is { IsGiven: true } counter ? counter.Last : null)),
-        new("pg_stat_user_tables", "*relid *schemaname:name *relname:name *n_live_tup:int8",
+        new("pg_stat_user_tables", "*relid *schemaname:name *relname:name seq_scan:int8? seq_tup_read:int8? idx_scan:int8? "
+            + "idx_tup_fetch:int8? n_tup_ins:int8? n_tup_upd:int8? n_tup_del:int8? n_tup_hot_upd:int8? *n_live_tup:int8 "
+            + "n_dead_tup:int8? n_mod_since_analyze:int8? n_ins_since_vacuum:int8? last_vacuum:timestamptz? "
+            + "last_autovacuum:timestamptz? last_analyze:timestamptz? last_autoanalyze:timestamptz? vacuum_count:int8? "
+            + "autovacuum_count:int8? analyze_count:int8? autoanalyze_count:int8?",
             all => all.Catalog.Tables.Select(one => Row(one.Oid, one.Schema, one.Name, one.Records))),
-        new("pg_stat_user_indexes", "*relid *indexrelid *schemaname:name *relname:name *indexrelname:name idx_scan:int8?",
+        new("pg_stat_user_indexes", "*relid *indexrelid *schemaname:name *relname:name *indexrelname:name idx_scan:int8? "
+            + "idx_tup_read:int8? idx_tup_fetch:int8?",
             all => all.Catalog.Indexes.Select(one => Row(one.Table.Oid, one.Oid, one.Schema, one.Table.Name, one.Name))),
         new("pg_stat_progress_create_index", "*pid:int4 *datid *datname:name *relid *index_relid *command:text *phase:text lockers_total:int8 "
             + "lockers_done:int8 current_locker_pid:int8 blocks_total:int8 blocks_done:int8 *tuples_total:int8 *tuples_done:int8 "

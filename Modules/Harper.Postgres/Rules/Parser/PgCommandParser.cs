@@ -6,6 +6,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Parses the statements about a session and its transaction.</summary>
 internal sealed class PgCommandParser(PgTokens tokens)
 {
+    public const string AdviceForSnapshots = "sessions cannot share a snapshot, so run pg_dump without --jobs";
+
     private const string RoleRemedy = "use the operation alter_role";
 
     private static readonly string[] Refused =
@@ -80,6 +82,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
     private Set Setting()
     {
         if (tokens.Take("session", "characteristics", "as", "transaction")) return new Set("SET", IsLocal: false, Modes("default_"));
+        tokens.Refuse("transaction snapshot", AdviceForSnapshots, "SET TRANSACTION SNAPSHOT");
         if (tokens.Take("transaction")) return new Set("SET", IsLocal: true, Modes(""));
         var (isLocal, name) = (!tokens.Is("session", "authorization") && tokens.TakeAny("session", "local") == "local", Parameter());
         tokens.TakeAny("to", "=");

@@ -44,6 +44,8 @@ internal static class PgTypeParser
     private static (string Name, int[] Sizes) Name(PgName first, PgTokens tokens)
     {
         var (name, isQuoted) = first;
+        var isNational = !isQuoted && (name == "nchar" || (name == "national" && tokens.TakeAny("character", "char") is not null));
+        if (isNational) name = "character";
         if (name == "double") tokens.Expect("precision");
         if (name is "character" or "char" or "bit" && tokens.Take("varying")) name = name == "bit" ? "varbit" : "varchar";
         int[] sizes = tokens.Is("(") ? [.. tokens.Enclosed(() => tokens.Take("-") ? -tokens.Count() : tokens.Count())] : [];

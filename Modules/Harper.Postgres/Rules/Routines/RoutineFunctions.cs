@@ -15,8 +15,8 @@ internal static class RoutineFunctions
         Strict("pg_function_is_visible", "oid > bool", a => RoutineOf(a) is not { } routine || RoutinePrinter.IsVisible(routine, a.Context.Catalog)),
         Strict("to_regproc", "text > regproc", a => a.Context.Catalog.FindOid(a.Text(0), PgType.Regproc)),
         Strict("to_regprocedure", "text > regprocedure", a => a.Context.Catalog.FindOid(a.Text(0), PgType.Regprocedure)),
-        Strict("has_function_privilege", "regprocedure text > bool", a =>
-            a.Context.Catalog.Sight.SuperUser || RoutineOf(a)?.Declared.MayBeCalledBy(a.Context.Settings.CurrentUser) != false),
+        Strict("has_function_privilege", "regprocedure text > bool", a => HasPrivilege(a, a.Context.Settings.CurrentUser)),
+        Strict("has_function_privilege", "name regprocedure text > bool", a => HasPrivilege(a, a.Text(0))),
         Strict("oidvectortypes", "oidvector > text", a =>
             string.Join(", ", a.List(0).Select(oid => a.Context.Catalog.NameOf(PgValue.Long(oid!), PgType.Regtype)))),
     ];
@@ -49,6 +49,21 @@ internal static class RoutineFunctions
         if (RoutineLookup.Matching(catalog, name).Count > 1) return PgError.Of("42725", $"more than one function named \"{text}\"");
         return RoutineLookup.IsBuiltIn(name.Path[^1].Value) || PostgresFunctionNames.Has(name.Path[^1].Value) ? null
             : PgError.Of("42883", $"function \"{text}\" does not exist");
+    }
+
+    private static bool HasPrivilege(PgArguments a, string user)
+    {
+        var (settings, catalog) = (a.Context.Settings, a.Context.Catalog);
+        var wanted = a.Text(a.Count - 1).ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries);
+        if (Array.Find(wanted, word => word is not ("execute" or "execute with grant option")) is { } unknown)
+            throw PgError.BadArgument($"unrecognized privilege type: \"{unknown}\"");
+
+        var isSuperUser = user == settings.CurrentUser ? catalog.Sight.SuperUser
+            : user == PgCatalog.PublicName ? false
+            : settings.IsSuperUser(user);
+        if (isSuperUser ?? throw PgError.Of("42704", $"role \"{user}\" does not exist")) return true;
+        var routine = catalog.Routines.GetValueOrDefault(a.Whole(a.Count - 2))?.Declared;
+        return wanted.Contains("execute") ? routine?.MayBeCalledBy(user) != false : routine?.Owner == user;
     }
 
     private static RoutineName Parse(string text)
