@@ -40,6 +40,9 @@ public sealed partial class RuledRoadShapeSpecs
         // They check keys and versions among all rows. IntentPolicy decides which of them a large transaction may change and return.
         "LatestRows", "LargeStatement",
 
+        // They check a written row against the caller's policy, and give out only the verdict.
+        "RolePolicyCheck", "PendingRuleScope",
+
         // It compares the versions of rows, and gives out none.
         "PgIsolation",
 
