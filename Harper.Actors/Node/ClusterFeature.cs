@@ -135,6 +135,7 @@ public sealed class ClusterFeature
         AddAlarms(Missed.Alarms);
         AddAlarms(() => _comparison?.Values?.Alarms() ?? []);
         AddAlarms(() => _comparison?.Alarms() ?? []);
+        AddAlarms(() => _comparison?.Blobs?.Alarms() ?? []);
         Forwarding = new OperationForwarding(View, _calls) { Missed = Missed };
         if (parts.Retained is { } retained)
         {
@@ -283,6 +284,7 @@ public sealed class ClusterFeature
     internal DatabaseComparison ComparisonOf(IDatabaseDirectory databases) => LazyInitializer.EnsureInitialized(ref _comparison, () => new DatabaseComparison(
         databases, Others, () => _parts.Clock.NowMs, _parts.Loggers.CreateLogger<DatabaseComparison>())
     {
+        Blobs = new BlobFetching(databases, Others.Blobs),
         Values = new OriginalValues(
             Spread.Referred.LinkTo, peer => View.Current.Plan.Find(peer) is not null, new DifferingTables(databases), _parts.Clock,
             _parts.Loggers.CreateLogger<OriginalValues>())
@@ -318,6 +320,7 @@ public sealed class ClusterFeature
         var rows = new LeavingReplica(Spread);
         Life = new NodeLife(new LifeParts(new MembershipClient(View), databases, Board, Others, Confirmations, rows, Consensus, _parts.Clock, log)
         {
+            HasExpiredCertificate = () => _parts.Certificates?.Alarms().Any() == true,
             ReadMark = () => status.Read(mark),
             WriteMark = word => word is null ? status.ClearAsync(mark, null) : status.SetAsync(mark, word, null),
         });
@@ -345,6 +348,7 @@ public sealed class ClusterFeature
         Synced = _parts.Synced,
         Reconnect = _parts.Reconnect,
         Comparison = ComparisonActor.Props(ComparisonOf(databases), _parts.CompareInterval),
+        BlobFetching = BlobFetchingActor.Props(ComparisonOf(databases).Blobs!),
         Clocks = ClocksActor.Props(new ClockWatch(
             _clocks, _parts.Clock, View, Board, Others.AskAsync, EngineSettings.Default.MaxClockAheadMs)
         {

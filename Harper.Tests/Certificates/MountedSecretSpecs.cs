@@ -1,3 +1,4 @@
+using System.Net;
 using Harper.Actors.Certificates;
 using Harper.Core.Certificates;
 using Harper.Tests.Cluster;
@@ -7,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Certificates;
 
 /// <summary>Certificates in the layout of a Kubernetes secret, which is renewed by swapping the link <c>..data</c>.</summary>
+[Slow]
 public sealed class MountedSecretSpecs : ClusterSpecBase
 {
     private const string Expired = "shows to its peers has expired";
@@ -61,6 +63,22 @@ public sealed class MountedSecretSpecs : ClusterSpecBase
         var node = await StartAsync(new ClusterNodeOptions(name) { Secure = new TestCertificates { Configured = [own, web] } });
         var snapshot = await node.Certificates!.View.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken);
         Assert.All(snapshot!.All.Where(stored => !stored.Row.IsAuthority), stored => Assert.True(stored.Candidate.HasKey));
+    }
+
+    [Fact]
+    public async Task An_expired_certificate_should_fail_the_strict_probe()
+    {
+        var name = _prefix + ".2";
+        var files = Mount(name, _authority.Issue(name, new Issuing { To = DateTimeOffset.UtcNow.AddHours(-1) }), _authority.Pem);
+        await using var node = new LocalNode(name, ("REPLICATION_PORT", ""), ("TLS_CERTIFICATE", files.Certificate!), ("TLS_PRIVATEKEY", files.PrivateKey!));
+        node.GiveKey();
+        await node.StartAgainAsync();
+        await Wait.UntilAsync(async () =>
+        {
+            using var probe = await node.Client.GetAsync(new Uri("/ready?strict", UriKind.Relative));
+            var reason = await probe.Content.ReadAsStringAsync();
+            return probe.StatusCode == HttpStatusCode.ServiceUnavailable && reason.Contains("expired", StringComparison.Ordinal);
+        }, "the probe fails");
     }
 
     public override async ValueTask DisposeAsync()

@@ -41,6 +41,7 @@ public sealed class PeersActor : DescribedActor
         _coordinator = services.Coordinator is { } props ? Context.ActorOf(props, SessionCoordinatorActor.ActorName) : ActorRefs.Nobody;
         _connections = services.Connections(_coordinator);
         if (services.Comparison is { } comparison) Context.ActorOf(comparison, NodePaths.Comparison);
+        if (services.BlobFetching is { } fetching) Context.ActorOf(fetching, "~blobs");
         if (services.Clocks is { } clocks) Context.ActorOf(clocks, ClocksActor.ActorName);
         if (services.Residency is { } residency) Context.ActorOf(residency, ResidencyActor.ActorName);
         if (services.Calls is { } calls) Context.ActorOf(calls, CallsActor.ActorName);

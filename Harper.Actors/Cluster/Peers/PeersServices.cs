@@ -28,6 +28,8 @@ public sealed record PeersServices
     /// <summary>Makes the ComparisonActor, a child of PeersActor. Null: tables are not compared with peers.</summary>
     public Props? Comparison { get; init; }
 
+    internal Props? BlobFetching { get; init; }
+
     /// <summary>Makes the ClocksActor, a child of PeersActor. Null: clocks are not compared.</summary>
     public Props? Clocks { get; init; }
 

@@ -31,10 +31,11 @@ internal sealed class BlobExchange(IDatabaseHandle database, NodeName peer, IVer
 
     public async Task FetchAsync(ImmutableArray<CopiedChange> rows, CancellationToken cancellation)
     {
+        var received = database.Engine.ReceivedBlobs(BlobContents.Compared(peer));
         foreach (var file in Files(rows))
         {
             if (Read(file, long.MaxValue) is not null) continue;
-            for (long offset = 0, length = 1; offset < length;)
+            for (long offset = received.GetValueOrDefault(file), length = BlobOffsets.Complete; offset < length;)
             {
                 if (await AskAsync(file, offset, null, false, cancellation).ConfigureAwait(false) is not { } part) break;
                 length = part.Length;

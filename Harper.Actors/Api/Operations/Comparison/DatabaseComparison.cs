@@ -32,6 +32,9 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
 
     public ComparisonFigures Figures => _figures;
 
+    /// <summary>Null: missing blob contents are not fetched.</summary>
+    internal BlobFetching? Blobs { get; init; }
+
     /// <summary>Null: the records of originals are not compared.</summary>
     internal OriginalValues? Values { get; init; }
 

@@ -39,6 +39,12 @@ internal sealed record RangeArguments(DatabaseName Database, TableName Table, Re
 /// <param name="Content">Null: the caller asks for the piece.</param>
 internal sealed record BlobArguments(DatabaseName Database, string File, long Offset, bool IsLast, ReadOnlyMemory<byte>? Content)
 {
+    /// <summary>The most bytes to return.</summary>
+    public int? Limit { get; init; }
+
+    /// <summary>The caller asks which contents this node lacks, after this table ID and <see cref="File"/>.</summary>
+    public int? MissingAfter { get; init; }
+
     public static BlobArguments Parse(OperationCall call)
     {
         var check = new FieldCheck(call.Fields);
@@ -49,8 +55,18 @@ internal sealed record BlobArguments(DatabaseName Database, string File, long Of
         var offset = call.Fields.Element("offset") is { ValueKind: System.Text.Json.JsonValueKind.Number } number && number.TryGetInt64(out var at) && at >= 0 ? at : throw OperationError.Bad("'offset' must be a whole number");
         ReadOnlyMemory<byte>? content = null;
         if (RangeArguments.Bytes(call, "content") is { } bytes) content = bytes;
-        return new BlobArguments(new DatabaseName(database), file, offset, call.Fields.Flag("last"), content);
+        return new BlobArguments(new DatabaseName(database), file, offset, call.Fields.Flag("last"), content)
+        {
+            Limit = Count(call, "limit"), MissingAfter = Count(call, "missing_after"),
+        };
     }
+
+    private static int? Count(OperationCall call, string name) => call.Fields.Element(name) switch
+    {
+        null => null,
+        { ValueKind: System.Text.Json.JsonValueKind.Number } number when number.TryGetInt32(out var count) && count >= 0 => count,
+        _ => throw OperationError.Bad($"'{name}' must be a whole number"),
+    };
 }
 
 /// <summary>Operations that nodes call on each other while they compare tables (rule 28). They are not meant for people.</summary>
@@ -103,6 +119,7 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
     private async ValueTask<OperationAnswer> BlobAsync(BlobArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         var database = databases.Require(arguments.Database, 404);
+        if (arguments.MissingAfter is { } table) return ListMissing(database, new MissingBlob(table, arguments.File), call);
         if (arguments.Content is { } content)
         {
             var piece = new BlobPiece(arguments.File, arguments.Offset, arguments.IsLast, null, content);
@@ -117,11 +134,22 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
             if (part is { } known)
             {
                 writer.WriteNumber("length", known.Length);
-                writer.WriteBase64String("content", known.Content.Span);
+                writer.WriteBase64String("content", known.Content.Span[..Math.Min(known.Content.Length, arguments.Limit ?? int.MaxValue)]);
             }
 
             writer.WriteEndObject();
         });
+    }
+
+    /// <summary>A digest gives access to its content, so an edge learns none of a filtered table.</summary>
+    private static OperationAnswer ListMissing(IDatabaseHandle database, MissingBlob after, OperationCall call)
+    {
+        var engine = database.Engine;
+        var filter = engine.Positions.FilterOfEdge(new NodeName(call.Caller.Node ?? ""));
+        var hidden = engine.Catalog.Tables.Values.Where(table => filter?.Tables.Contains(table.Name) == true).Select(table => table.Id).ToHashSet();
+        var missing = BlobFetching.Missing(engine, after).Where(blob => !hidden.Contains(blob.Table)).Take(BlobFetching.PageSize);
+        var counts = engine.Counts.MissingBlobsByTable.ToDictionary(table => table.Key.Value, table => table.Value);
+        return Actors.Cluster.LifeOperations.Answer(new { missing, counts });
     }
 
     /// <summary>Reads this node's rows before it merges the caller's, so that each side gets the other's rows as they were.</summary>

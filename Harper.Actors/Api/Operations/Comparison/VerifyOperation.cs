@@ -39,6 +39,16 @@ public sealed class VerifyOperation(IDatabaseDirectory databases, DatabaseCompar
             throw new OperationError(503, "This node is still joining the cluster and has no tables to compare: try again once it is ready");
         if (only is null && databases.Closed.ToList() is [var closed, ..]) databases.Require(closed, 404);
         var verdicts = await comparison.RunAsync(Chosen(only), inStep: false, cancellation).ConfigureAwait(false);
+        if (comparison.Blobs is { } blobs)
+        {
+            await blobs.FetchAsync(Chosen(only), cancellation).ConfigureAwait(false);
+            foreach (var (place, (database, table, verdict)) in verdicts.Index())
+            {
+                var withBlobs = await blobs.VerifyAsync(database, table, verdict, cancellation).ConfigureAwait(false);
+                if (withBlobs != verdict) verdicts = verdicts.SetItem(place, (database, table, withBlobs));
+            }
+        }
+
         return new OperationAnswer(200, writer => Write(writer, verdicts));
     }
 

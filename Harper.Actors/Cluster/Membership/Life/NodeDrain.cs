@@ -100,6 +100,7 @@ internal sealed class NodeDrain(LifeParts parts, Func<Task> markDrained)
             _records = await OwedLog.WholeAsync(parts, system).ConfigureAwait(false);
         if (_records is { AgeMs: < YoungMs, Awaited: { } records }) return [records];
         if (parts.Rows.Awaited.ToArray() is [_, ..] rows) return rows;
+        if (await parts.Others.Blobs.WhyNeededAsync(databases, cancellation).ConfigureAwait(false) is [_, ..] blobs) return blobs;
         if (await parts.Consensus.HandOverVoteAsync(cancellation).ConfigureAwait(false) is { } vote) return [vote];
 
         // The mark comes before any deletion of the record, because a node that is killed without it would not rejoin through its seeds.

@@ -29,12 +29,13 @@ internal static class NodeStop
         if (life.Facts.IsLeaving) return [$"it has not finished leaving the cluster ({string.Join("; ", life.Awaited)})"];
         var logs = OwedLog.OwnWrites(parts);
         await ConfirmedAsync(logs, HandOverDeadline, cancellation).ConfigureAwait(false);
+        var blobs = await parts.Others.Blobs.WhyNeededAsync(parts.Databases.All, cancellation).ConfigureAwait(false);
         var copies = from peer in parts.Board.All
                      from link in peer.Databases.Values
                      where link.Sending is { Connected: true, Copying: true }
                      select $"{peer.Peer} is copying '{link.Database}' from it";
         copies = copies.Concat(await parts.IncompletePeers.ObstaclesAsync(cancellation).ConfigureAwait(false));
-        return [.. logs.Select(log => log.OnlyHere).Prepend(parts.Consensus.WhyNeeded()).OfType<string>(), .. parts.Rows.Needed, .. copies];
+        return [.. logs.Select(log => log.OnlyHere).Prepend(parts.Consensus.WhyNeeded()).OfType<string>(), .. parts.Rows.Needed, .. copies, .. blobs];
     }
 
     private static async Task ConfirmedAsync(List<OwedLog> logs, TimeSpan deadline, CancellationToken cancellation)

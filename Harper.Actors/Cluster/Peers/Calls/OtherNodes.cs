@@ -32,6 +32,8 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
 
     public NodeName Self => view.Settings.Self;
 
+    internal BlobPeers Blobs => new(board, this);
+
     /// <summary>Completes when the members are known after a start.</summary>
     public Task Ready => view.Ready;
 

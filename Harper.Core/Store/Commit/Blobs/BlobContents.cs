@@ -147,13 +147,13 @@ internal sealed class BlobContents(DatabaseState state)
     }
 
     /// <summary>Drops the transfers that nobody has resumed, as when the row has come from another peer.</summary>
-    public void DropAbandoned(CommitGroup group)
+    public void DropAbandoned(CommitGroup group, double idleMs = ResumableMs)
     {
         if (group.Positions.Copy is null) Offsets.ForgetCopied();
         foreach (var (name, blob) in _incoming.Where(each => BlobValue.IsDigest(each.Key.File)).ToList())
         {
             blob.ActiveAt ??= group.Now;
-            if (group.Now - blob.ActiveAt > ResumableMs) Drop(group, name);
+            if (group.Now - blob.ActiveAt > idleMs) Drop(group, name);
         }
     }
 

@@ -137,6 +137,7 @@ internal static class Scrubbing
             Receipts.RemoveOf(group, life.Id, key => IsOutside(state, table, new Change(table.Name, key, ChangeKind.Delete, default)));
         group.RemoveRange(Family.Index, Edges.GivenMarks.PrefixOf(table.Id));
         state.Blobs.References.Clean(state.Positions.Head);
+        state.Blobs.DropAbandoned(group, idleMs: 60_000);
         table.TracesAskedAt = null;
     }
 

@@ -61,11 +61,13 @@ internal static class RoutedBlobs
 
     private static async Task<(bool IsHere, string? Failure)> FetchAsync(RoutedTable routed, NodeName node, string file, CancellationToken cancellation)
     {
-        // Several hand-overs may fetch the same content at once, so each has a name of its own.
-        var (database, via) = (routed.Table.Database, new NodeName($"{node} hands over {Guid.NewGuid():N}"));
+        // Hand-overs share a name, so that a retry resumes. A part of a geo-pinned content must not stay behind, so that transfer has its own.
+        var database = routed.Table.Database;
+        var resumes = routed.Table.In(database.Engine.Catalog) is { IsStrict: false };
+        var via = new NodeName(resumes ? "hand over" : $"{node} hands over {Guid.NewGuid():N}");
         try
         {
-            for (var offset = 0L; ;)
+            for (var offset = database.Engine.ReceivedBlobs(via).GetValueOrDefault(file); ;)
             {
                 var question = new ArrayBufferWriter<byte>();
                 new StoredWriter(question).Text(file);
@@ -82,7 +84,7 @@ internal static class RoutedBlobs
         }
         finally
         {
-            await database.CommitAsync(new CommitRequest.DropLooseBlobs(via)).ConfigureAwait(false);
+            if (!resumes) await database.CommitAsync(new CommitRequest.DropLooseBlobs(via)).ConfigureAwait(false);
         }
     }
 }
