@@ -29,12 +29,12 @@ public sealed class ReleasedFolderSpecs
     /// <summary>A voter and a strict place are stored under the name of their node, so such a folder opens under that name.</summary>
     private static readonly Dictionary<string, string> Names = new()
     {
-        ["355cc100.tar.gz"] = "127.0.0.41", ["c0d05b8a.tar.gz"] = "127.0.0.41", ["c732892a.tar.gz"] = "127.0.0.41",
+        ["355cc100.tar.gz"] = "127.0.0.41", ["c0d05b8a.tar.gz"] = "127.0.0.41", ["c732892a.tar.gz"] = "127.0.0.41", ["55334727.tar.gz"] = "127.0.0.41",
     };
 
     /// <summary>The archives have no configuration file, so the settings that their answers depend on are given here.</summary>
     private static string[] FlagsOf(string archive) =>
-        archive == "c732892a.tar.gz" ? ["--POSTGRES_PORT", "5432", "--AUTHENTICATION_SIGNUP_ROLE", "person"] : [];
+        archive is "c732892a.tar.gz" or "55334727.tar.gz" ? ["--POSTGRES_PORT", "5432", "--AUTHENTICATION_SIGNUP_ROLE", "person"] : [];
 
     private static string Folder => Path.Combine(Repository.Root, "Harper.Tests", "Storage", "Released");
 
@@ -52,7 +52,7 @@ public sealed class ReleasedFolderSpecs
         await CompareAsync(await node.StartAsync(), recorded);
     }
 
-    [Theory, InlineData("c0d05b8a", 16), InlineData("c732892a", 22)]
+    [Theory, InlineData("c0d05b8a", 16), InlineData("c732892a", 22), InlineData("55334727", 21)]
     public async Task A_bucket_of_a_released_build_should_restore_whole_and_give_the_answers_of_its_folder(string commit, int objects)
     {
         var archive = $"{commit}.tar.gz";

@@ -26,6 +26,7 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
         ["355cc100"] = ["ordinary", "spread", "agreed"],
         ["c0d05b8a"] = ["ordinary", "spread", "agreed"],
         ["c732892a"] = ["ordinary", "spread", "agreed"],
+        ["55334727"] = ["ordinary", "spread", "agreed"],
     };
 
     /// <summary>The first release dials from its own address only where an original does.</summary>
@@ -48,7 +49,7 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
     public async Task A_cluster_should_lose_nothing_while_its_nodes_are_replaced_under_load_and_one_of_the_former_kind_joins(string beginning)
     {
         _earlier = beginning == NotRouting ? null : await ReleasedNode.BuildAsync(beginning);
-        var (tables, routedBefore) = (Kinds[beginning], beginning is "355cc100" or "c0d05b8a" or "c732892a");
+        var (tables, routedBefore) = (Kinds[beginning], beginning is "355cc100" or "c0d05b8a" or "c732892a" or "55334727");
         var (spreads, load) = (tables.Contains("spread"), _earlier is null ? new UpgradeLoad(tables, 100, 250) : new UpgradeLoad(tables, 5000, 10));
         while (_nodes.Count < 3) await AddEarlierAsync();
         await load.FillAsync(_nodes);

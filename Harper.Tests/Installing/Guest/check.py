@@ -11,7 +11,7 @@ from pathlib import Path
 from machine import Machine, run, wait_until
 from steps import STEPS
 
-RELEASE = "c732892a"
+RELEASE = "55334727"
 HERE = Path(__file__).resolve().parent
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "harper-for-dotnet"
 

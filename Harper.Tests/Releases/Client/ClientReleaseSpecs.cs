@@ -48,14 +48,14 @@ public sealed partial class ClientReleaseSpecs
     /// <summary>These files are no programs of their release: they compile others, from today's repository and against today's client.</summary>
     private static readonly string[] Compiling = ["Compiler.cs", "DelegateSpecs.cs", "FetchingSpecs.cs", "ProgramOperatorSource.cs"];
 
-    [Theory, InlineData("edfe713"), InlineData("355cc100"), InlineData("c0d05b8a"), InlineData("c732892a")]
+    [Theory, InlineData("edfe713"), InlineData("355cc100"), InlineData("c0d05b8a"), InlineData("c732892a"), InlineData("55334727")]
     public async Task The_specs_of_a_release_should_pass_when_they_are_compiled_again(string commit)
     {
         var sources = SourcesOf(commit, await ClientRelease.OfAsync(commit));
         await RunAsync(Compiler.Load(new Compiler { Level = Microsoft.CodeAnalysis.OptimizationLevel.Debug }.Build(sources)), Upgrade.Recompiled);
     }
 
-    [Theory, InlineData("edfe713"), InlineData("355cc100"), InlineData("c0d05b8a"), InlineData("c732892a")]
+    [Theory, InlineData("edfe713"), InlineData("355cc100"), InlineData("c0d05b8a"), InlineData("c732892a"), InlineData("55334727")]
     public async Task The_built_specs_of_a_release_should_pass_with_its_own_client_and_with_that_of_today(string commit)
     {
         var release = await ClientRelease.OfAsync(commit);

@@ -22,10 +22,14 @@ public sealed partial class ClientSampleSpecs
     [InlineData("355cc100", 13, """["Fly"]""", "Rex is 5 and gets a bone", Rex, "Put rex", "Records in the table: 2.", "door: Knock { Times = 3 }")]
     [InlineData("c0d05b8a", 14, Rex, "Put rex", "Records in the table: 2.", "door: Knock { Times = 3 }")]
     [InlineData("c732892a", 14, Rex, "Put rex", "door: Knock { Times = 3 }")]
+    [InlineData("55334727", 14, Rex, "Put rex", "door: Knock { Times = 3 }")]
     public async Task The_samples_of_a_release_should_compile_and_print_what_they_did(string commit, int count, params string[] expected)
     {
         var release = await ClientRelease.OfAsync(commit);
-        var blocks = release.Files("", ".md").SelectMany(page => Block().Matches(page.Text).Select(block => block.Groups[1].Value));
+
+        // The pages of the modules show the server's own code.
+        var pages = release.Files("", ".md").Where(page => !page.Path.StartsWith("Modules/", StringComparison.Ordinal));
+        var blocks = pages.SelectMany(page => Block().Matches(page.Text).Select(block => block.Groups[1].Value));
         await RunAsync(blocks.Concat(release.Files("", ".cs.txt").Select(template => template.Text)), count, expected);
     }
 

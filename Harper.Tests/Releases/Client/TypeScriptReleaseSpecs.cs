@@ -14,6 +14,8 @@ public sealed class TypeScriptReleaseSpecs
     [Theory]
     [InlineData("c732892a", true)]
     [InlineData("c732892a", false)]
+    [InlineData("55334727", true)]
+    [InlineData("55334727", false)]
     public async Task The_specs_of_a_release_should_pass_with_its_own_client_and_with_that_of_today(string commit, bool keepsClient)
     {
         using var folder = new TemporaryFolder();
