@@ -16,7 +16,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
     private int _compactions;
     private bool _hasEndedCompaction;
 
-    public RocksDatabase(DbOptions options, string folder, ColumnFamilies families)
+    public RocksDatabase(DbOptions options, string folder, ColumnFamilies families, bool isReadOnly = false)
     {
         string[] names = [.. families.Names];
         _all = new IntPtr[names.Length];
@@ -24,7 +24,10 @@ internal sealed unsafe class RocksDatabase : IDisposable
         Deletes.UseFor(options);
         try
         {
-            Handle = Native.Instance.rocksdb_open_column_families(options.Handle, path.Handle, names.Length, names, [.. families.OptionHandles], _all);
+            IntPtr[] familyOptions = [.. families.OptionHandles];
+            Handle = isReadOnly
+                ? Native.Instance.rocksdb_open_for_read_only_column_families(options.Handle, path.Handle, names.Length, names, familyOptions, _all, 0)
+                : Native.Instance.rocksdb_open_column_families(options.Handle, path.Handle, names.Length, names, familyOptions, _all);
         }
         catch (RocksDbException)
         {
@@ -38,7 +41,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
         Blobs = new BlobCollector(this, folder);
 
         // The last run may have ended before it collected what it had deleted.
-        if (Blobs.FileBytes > 0) Blobs.NoteDeletes();
+        if (!isReadOnly && Blobs.FileBytes > 0) Blobs.NoteDeletes();
     }
 
     public IntPtr Handle { get; }

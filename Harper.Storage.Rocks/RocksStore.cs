@@ -22,7 +22,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>How long <see cref="TryReopen"/> waits for readers, while writes and new reads wait too.</summary>
     private static readonly TimeSpan ReopenPatience = TimeSpan.FromMilliseconds(200);
 
-    private readonly Func<RocksDatabase> _open;
+    private readonly Opener _open;
     private readonly IStorePlatform _platform;
     private readonly RocksFolders _folders;
     private RocksDatabase? _opened;
@@ -33,21 +33,24 @@ public sealed unsafe class RocksStore : IOrderedStore
     private readonly WriteOptions _unsynced = Hinted(sync: false);
     private readonly WriteOptions _unsyncedSmall = new();
     private readonly RocksUsers _users = new();
+    private readonly RocksRoom _room = new();
     private readonly LogPadding _padding;
     private readonly EmptyRangeCache _emptyRows, _emptyIndex;
     private WrittenMark _mark;
     private int _damaged;
     private RocksBatch? _spare;
 
-    private RocksStore(Func<RocksDatabase> open, string folder, StoreDamage? tornEnd, RocksSettings settings, RocksSharedMemory memory)
+    private RocksStore(Opener open, string folder, StoreDamage? tornEnd, RocksSettings settings, RocksSharedMemory memory)
     {
         (_platform, _folders) = (settings.Platform, new RocksFolders(this, settings, memory));
-        (_open, _opened, Folder, TornEnd) = (open, open(), folder, tornEnd);
+        (_open, _opened, Folder, TornEnd) = (open, open(isReadOnly: false), folder, tornEnd);
         _families = _opened.Families;
         _mark = WrittenMark.Open(folder, Last);
         (_emptyRows, _emptyIndex) = (new EmptyRangeCache(this, Family.Rows), new EmptyRangeCache(this, Family.Index));
         _padding = new LogPadding(folder, settings.Platform.PadsLogs);
     }
+
+    private delegate RocksDatabase Opener(bool isReadOnly);
 
     public event Action<StoreException>? Damaged;
 
@@ -74,7 +77,7 @@ public sealed unsafe class RocksStore : IOrderedStore
             var found = StoreInspection.Of(folder);
             if (found.Damage.Count > 0) throw RocksFaults.Damaged(folder, found.Damage);
             return new RocksStore(
-                () => new RocksDatabase(RocksOptions.ForDatabase(settings, memory), folder, RocksOptions.ForFamilies(settings, memory)),
+                isReadOnly => new RocksDatabase(RocksOptions.ForDatabase(settings, memory), folder, RocksOptions.ForFamilies(settings, memory), isReadOnly),
                 folder, found.TornEnd, settings, memory);
         }
         catch (RocksDbException exception)
@@ -97,9 +100,9 @@ public sealed unsafe class RocksStore : IOrderedStore
         try
         {
             return new RocksStore(
-                () => new RocksDatabase(
+                isReadOnly => new RocksDatabase(
                     RocksOptions.ForDatabase(settings, memory).SetWalRecoveryMode(Recovery.SkipAnyCorruptedRecords),
-                    folder, RocksOptions.ForFamilies(settings with { CompactsAutomatically = false }, memory)),
+                    folder, RocksOptions.ForFamilies(settings with { CompactsAutomatically = false }, memory), isReadOnly),
                 folder, null, settings, memory);
         }
         catch (RocksDbException exception)
@@ -216,6 +219,8 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
+            // Status reports and timers ask for sizes, and must keep working while the store cannot be opened.
+            if (_opened is null) return 0;
             return Database.Figure("live-sst-files-size", _families[(int)family]) + Database.Figure("cur-size-all-mem-tables", _families[(int)family])
                 + (family == Family.Blobs ? Database.Blobs.FileBytes : 0);
         }
@@ -356,7 +361,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         _users.Enter();
         try
         {
-            return RocksFigures.Of(Database);
+            return _opened is null ? null : RocksFigures.Of(_opened);
         }
         finally
         {
@@ -374,19 +379,40 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// </summary>
     public bool TryRecover()
     {
-        if (!RocksRoom.CanWrite(Folder) || !_users.Pause(PausePatience)) return false;
+        if (!_room.MayReopen(Folder) || !_users.Pause(PausePatience)) return false;
+        var visible = _opened is null ? (ulong?)null : Last;
         try
         {
             Reopen();
+            _room.Reopened();
             return true;
         }
         catch (Exception failed) when (failed is RocksDbException or IOException or UnauthorizedAccessException)
         {
+            if (failed is RocksDbException rocks && RocksFaults.Map(rocks, Folder).Fault == StoreFault.DiskFull) _room.WasTooSmall();
+            Interlocked.Exchange(ref _opened, null)?.Dispose();
+            if (visible is { } sequence) OpenReadOnly(sequence);
             return false;
         }
         finally
         {
             _users.Resume();
+        }
+    }
+
+    /// <summary>Opening for writes flushes the write-ahead log, which needs disk space. Opening for reads needs none.</summary>
+    /// <param name="visible">The last write that readers could see. If the files also have the failed write, the store stays closed.</param>
+    private void OpenReadOnly(ulong visible)
+    {
+        try
+        {
+            _opened = _open(isReadOnly: true);
+            _families = _opened.Families;
+            if (Last != visible) Interlocked.Exchange(ref _opened, null)?.Dispose();
+        }
+        catch (RocksDbException)
+        {
+            // Reads fail until the store can be opened for writes.
         }
     }
 
@@ -419,7 +445,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         _emptyIndex.Clear();
         whileClosed?.Invoke();
         StoreReplacement.Finish(Folder, _platform);
-        _opened = _open();
+        _opened = _open(isReadOnly: false);
         _families = _opened.Families;
         _mark = WrittenMark.Open(Folder, Last);
     }

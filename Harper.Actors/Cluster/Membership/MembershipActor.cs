@@ -8,6 +8,7 @@ using Harper.Actors.Describe;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Storage;
 
 namespace Harper.Actors.Membership;
 
@@ -134,7 +135,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
             Publish(_view.Current.Records);
         });
         Receive<RecordsRead>(read => OnRecordsRead(read.Records));
-        Receive<ReadFailed>(failed => throw new InvalidOperationException($"hdb_nodes cannot be read: {failed.Reason}"));
+        Receive<ReadFailed>(OnReadFailed);
         Receive<MembershipProtocol.WriteRecord>(write => Commit(_table.WriteAsync(write.Name, write.Changes), Sender));
         Receive<MembershipProtocol.DeleteRecord>(delete => Commit(_table.DeleteAsync(delete.Name, _view.Current.Records.Find(_settings.Self)), Sender));
         Receive<MembershipProtocol.Introduce>(OnIntroduce);
@@ -180,7 +181,15 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         _positionsRead = _system.Engine.Positions;
         ListenToLog(_system.Engine.Positions.Head);
         Task.Run(_table.Read)
-            .PipeTo(Self, success: records => new RecordsRead(records), failure: error => new ReadFailed(error.GetBaseException().Message));
+            .PipeTo(Self, success: records => new RecordsRead(records), failure: error => new ReadFailed(error is AggregateException { InnerException: { } cause } ? cause : error));
+    }
+
+    /// <summary>While a resource is exhausted, the last records stay valid, and the timer retries the read.</summary>
+    private void OnReadFailed(ReadFailed failed)
+    {
+        if (failed.Cause is not (StoreException { Fault: not StoreFault.Corrupt } or OutOfMemoryException))
+            throw new InvalidOperationException($"hdb_nodes cannot be read: {failed.Cause.GetBaseException().Message}");
+        (_reading, _positionsRead) = (false, null);
     }
 
     private void ListenToLog(double head)
@@ -334,7 +343,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     private sealed record LogMoved { public static readonly LogMoved Instance = new(); }
     private sealed record DatabasesChanged { public static readonly DatabasesChanged Instance = new(); }
     private sealed record RecordsRead(NodeRecords Records);
-    private sealed record ReadFailed(string Reason);
+    private sealed record ReadFailed(Exception Cause) : INoSerializationVerificationNeeded;
     private sealed record NotMade(DatabaseName Database, string Reason);
     private sealed record Committed(CommitResult Result, IActorRef Asker, bool OwnRecord);
 }

@@ -137,7 +137,16 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     {
         if (_failed is null) return true;
         if (!_state.Store.TryRecover()) return false;
-        BeginAgain();
+        try
+        {
+            BeginAgain();
+        }
+        catch (StoreException)
+        {
+            // The disk has failed again, so the writer keeps retrying.
+            return false;
+        }
+
         _failed = null;
         return true;
     }
