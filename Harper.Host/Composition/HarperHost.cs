@@ -14,6 +14,7 @@ using Harper.Core.Membership;
 using Harper.Core.Metrics;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
+using Harper.Host.Http.Sockets;
 using Harper.Host.Http.Rest;
 using Harper.Host.Http.ShortWay;
 using Harper.Host.Logging;
@@ -322,6 +323,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         HttpListenerOptions Peers(string key, ListenAddress address) => new(key, address)
         {
             MaxConnections = MaxPeerSockets, HeadersTimeout = UpgradeDeadline, KeepAliveTimeout = UpgradeDeadline, OwnThreads = 0,
+            Priority = PortPriority.Peers,
         };
 
         HttpListenerOptions Rest(string key, ListenAddress address) => new(key, address)
@@ -333,7 +335,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         HttpListenerOptions Operations(string key, ListenAddress? address) => new(key, address)
         {
             HeadersTimeout = Config.OperationsApi.HeadersTimeout, KeepAliveTimeout = Config.OperationsApi.KeepAliveTimeout, MaxBodyBytes = RequestBody.MaxBytes, HasShortWay = true,
-            Packing = packing,
+            Packing = packing, Priority = PortPriority.Operations,
         };
 
         async Task ListenAsync(HttpListenerOptions options, LateHandler handler)

@@ -62,6 +62,7 @@ internal sealed class MonitoringComposition : IDisposable
     {
         parts.Add(() => new[] { _analytics?.Trouble, _export?.Status, _backups?.Status }.OfType<PartStatus>());
         if (_backups is not null) node.Cluster.AddAlarms(() => _backups.Status.Message is { } alarm ? [alarm] : []);
+        node.Cluster.AddAlarms(Http.Sockets.DescriptorReserve.Alarms);
         _read = () => ReadAll(node, parts);
         _export?.ExportMetrics(Meters, _read);
     }

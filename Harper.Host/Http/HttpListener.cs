@@ -40,6 +40,8 @@ internal sealed record HttpListenerOptions(string Key, ListenAddress? Address)
 
     public long MaxConnections { get; init; } = 10_000;
 
+    public PortPriority Priority { get; init; }
+
     /// <summary>How many connections have a thread each. With more threads than this for each core, the pool is faster.</summary>
     public int OwnThreads { get; init; } = Math.Min(4 * Environment.ProcessorCount, 64);
 
@@ -110,6 +112,7 @@ internal sealed class HttpListener : IAsyncDisposable
         var transport = new ClientSockets(ownThreads, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"))
         {
             UnreadBytes = options.UnreadBytes,
+            Priority = options.Priority,
         };
         var server = new KestrelServer(Options.Create(kestrel), transport, loggers);
         try

@@ -22,6 +22,8 @@ internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConn
     /// <inheritdoc cref="HttpListenerOptions.UnreadBytes"/>
     public long UnreadBytes { get; init; } = 1 << 20;
 
+    public PortPriority Priority { get; init; }
+
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         if (endpoint is PipeEndPoint pipe) return new(pipe.Listen());
@@ -36,7 +38,7 @@ internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConn
             var pooled = new SocketConnectionContextFactory(
                 new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false, MaxReadBufferSize = UnreadBytes },
                 log);
-            return new(new Listener(socket, new ConnectionThreads(ownThreads), pooled, log));
+            return new(new Listener(socket, new ConnectionThreads(ownThreads), pooled, Priority, log));
         }
         catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -48,7 +50,8 @@ internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConn
         "{Address} takes no new connections for now: {Reason}. Raise the limit of open files (ulimit -n, LimitNOFILE) if this comes again")]
     private static partial void LogExhausted(ILogger log, EndPoint address, string reason);
 
-    private sealed class Listener(Socket socket, ConnectionThreads threads, SocketConnectionContextFactory pooled, ILogger log) : IConnectionListener
+    private sealed class Listener(Socket socket, ConnectionThreads threads, SocketConnectionContextFactory pooled, PortPriority priority, ILogger log)
+        : IConnectionListener
     {
         private readonly RefusalLog _told = new(TimeProvider.System);
 
@@ -62,6 +65,13 @@ internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConn
                 try
                 {
                     accepted = await socket.AcceptAsync(cancellationToken).ConfigureAwait(false);
+                    if (!DescriptorReserve.Admits(accepted, priority))
+                    {
+                        accepted.Dispose();
+                        WarnExhausted("the remaining file descriptors are reserved for storage");
+                        continue;
+                    }
+
                     if (EndPoint is IPEndPoint) accepted.NoDelay = true;
                     return threads.HasRoom ? new ThreadConnection(accepted, threads) : pooled.Create(accepted);
                 }
@@ -73,7 +83,7 @@ internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConn
                 {
                     // The connection stays in the queue, so the next try would fail at once.
                     accepted?.Dispose();
-                    if (_told.Count(IPAddress.Any) is not null) LogExhausted(log, EndPoint, full.Message);
+                    WarnExhausted(full.Message);
                     await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
                 }
                 catch (Exception failure) when (failure is SocketException or OutOfMemoryException)
@@ -94,6 +104,11 @@ internal sealed partial class ClientSockets(int ownThreads, ILogger log) : IConn
         {
             pooled.Dispose();
             return UnbindAsync();
+        }
+
+        private void WarnExhausted(string reason)
+        {
+            if (_told.Count(IPAddress.Any) is not null) LogExhausted(log, EndPoint, reason);
         }
     }
 }
