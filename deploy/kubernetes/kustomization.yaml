@@ -9,7 +9,7 @@ resources:
 images:
   - name: harper-dotnet
     newName: harper-dotnet # the image of the Dockerfile, in your registry
-    newTag: 0.4.0
+    newTag: 0.5.0
 configMapGenerator:
   - name: harper-start
     files: [api.sh, probe.sh, start.sh, stop.sh, sweep.sh]
