@@ -293,7 +293,8 @@ public sealed class ClusterNode : IAsyncDisposable
             _cluster.CreateVerification(Databases), new QuarantineOperations(Databases), .. _options.Families,
             .. Certificates is { } certificates ? [certificates.CreateOperations()] : (IOperationFamily[])[],
         ]);
-        _dispatcher = new OperationDispatcher(catalog, new RolePermissions(Databases, users: null), _cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
+        _dispatcher = new OperationDispatcher(
+            catalog, new RolePermissions(Databases, users: null), _cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
         {
             Reads = Data.CurrentReads,
             Tables = new NamedTables(Databases, settings.Memory),
@@ -310,7 +311,10 @@ public sealed class ClusterNode : IAsyncDisposable
                 socket, new SocketOrigin(dial.LocalAddress ?? IPAddress.Loopback), dial.Headers.FirstOrDefault(header => header.Key == "Authorization").Value, _stopping.Token));
             return;
         }
-        var endpoint = new ReplicationEndpoint(_cluster.Acceptor, _control?.Acceptor, sockets, _stopping.Token) { Leaves = _cluster.Leaves, Tunnels = _cluster.Tunnels };
+        var endpoint = new ReplicationEndpoint(_cluster.Acceptor, _control?.Acceptor, sockets, _stopping.Token)
+        {
+            Leaves = _cluster.Leaves, Tunnels = _cluster.Tunnels,
+        };
         _listener = await HttpListener.StartAsync(
             new HttpListenerOptions("replication.port", new ListenAddress(Name, 9933))
             {

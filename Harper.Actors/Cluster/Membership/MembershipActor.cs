@@ -180,8 +180,10 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         _answersBeforeRead = _answers.Count;
         _positionsRead = _system.Engine.Positions;
         ListenToLog(_system.Engine.Positions.Head);
-        Task.Run(_table.Read)
-            .PipeTo(Self, success: records => new RecordsRead(records), failure: error => new ReadFailed(error is AggregateException { InnerException: { } cause } ? cause : error));
+        Task.Run(_table.Read).PipeTo(
+            Self,
+            success: records => new RecordsRead(records),
+            failure: error => new ReadFailed(error is AggregateException { InnerException: { } cause } ? cause : error));
     }
 
     /// <summary>While a resource is exhausted, the last records stay valid, and the timer retries the read.</summary>

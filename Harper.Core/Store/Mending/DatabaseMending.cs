@@ -40,7 +40,8 @@ public static class DatabaseMending
 
         nameless += DropNameless(state);
         blobs.Write(state);
-        var report = new MendingReport(name, [.. damage], tables.DrainToImmutable()) { Nameless = nameless, MayLack = damage.Any(each => each.MayLose) || HidesLoss(lost) };
+        var mayLack = damage.Any(each => each.MayLose) || HidesLoss(lost);
+        var report = new MendingReport(name, [.. damage], tables.DrainToImmutable()) { Nameless = nameless, MayLack = mayLack };
         report = report with { NeedsRows = !name.IsSystem && (!report.LosesNothing || lost.Any(stretch => stretch.Family == Family.Rows)) };
         Finish(state, report.NeedsRows);
         return report;

@@ -135,7 +135,8 @@ public sealed class IsolationSpecs(Voters voters) : IClassFixture<Voters>
         await RunAsync(probe, "BEGIN ISOLATION LEVEL REPEATABLE READ; LOCK wide IN ACCESS SHARE MODE");
         var before = await probe.AskAsync(Queries);
         await RunAsync(other, "DELETE FROM wide WHERE id BETWEEN 3 AND 20");
-        foreach (var index in (string[])["INDEX ON wide (a)", "UNIQUE INDEX ON wide (b)", "UNIQUE INDEX ON wide (a, c)", "INDEX ON wide (upper(c))", "INDEX ON wide (c)"])
+        string[] indexes = ["INDEX ON wide (a)", "UNIQUE INDEX ON wide (b)", "UNIQUE INDEX ON wide (a, c)", "INDEX ON wide (upper(c))", "INDEX ON wide (c)"];
+        foreach (var index in indexes)
         {
             await RunAsync(other, $"CREATE {index}");
             await RunAsync(other, Queries);
