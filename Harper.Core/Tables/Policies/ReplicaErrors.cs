@@ -22,7 +22,9 @@ internal static class ReplicaErrors
             MissingCause.Restore => "was restored from a backup and has not yet caught up with a complete replica",
             _ => "is still copying it",
         };
-        var lastResort = positions is { Missing: not null, Copy: null } ? ". If no complete replica will return, run accept_data_loss" : "";
+        var lastResort = positions is { Missing: not null, Copy: null }
+            ? ". Check that its peers are running. If no complete replica will return, run accept_data_loss"
+            : "";
         return $"Database '{database}' {Incomplete}, which {cause}: try again, or use another node{lastResort}";
     }
 

@@ -22,7 +22,7 @@ internal static partial class DisplacedTables
         let dropped = SavedFrom(table)
         where dropped is not null
         select $"Table '{catalog.Database}.{dropped}' was dropped or truncated by a node that may not have received all its rows. "
-            + $"This node keeps them in '{catalog.Database}.{table.Name}': export what you need, and drop that table here");
+            + $"This node keeps them in '{catalog.Database}.{table.Name}': export what you need, and run drop_table for it on this node");
 
     private static IEnumerable<string> OfDeclarations(DatabaseCatalog catalog) =>
         from table in catalog.Tables.Values
