@@ -28,6 +28,10 @@ public sealed class SchemaHistorySpecs : BucketNodes
             (2, "ALTER TABLE @ DROP n; ALTER TABLE @ ADD n int", "1|1; 2|2"),
             (2, "ALTER TABLE @ ALTER n TYPE bigint", "1|1; 2|2"),
             (2, "ALTER TABLE @ ALTER n TYPE boolean USING n > 1", "refused"),
+            (2, "ALTER TABLE @ ALTER n TYPE numeric USING n::numeric", "1|1; 2|2"),
+            (2, "ALTER TABLE @ ALTER n TYPE bigint USING n * 100", "refused"),
+            (2, "ALTER TABLE @ ALTER n TYPE int USING -n; ALTER TABLE @ RENAME n TO m", "refused"),
+            (2, "ALTER TABLE @ ALTER id TYPE int USING id + 10", "refused"),
             (2, "ALTER TABLE @ RENAME n TO m; ALTER TABLE @ ADD n int", "refused"),
             (2, "ALTER TABLE @ ADD c serial", "refused"),
         ];

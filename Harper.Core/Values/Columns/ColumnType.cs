@@ -113,6 +113,18 @@ internal sealed record ColumnType(TypeFamily Family)
         _ => Size is null || Size >= former.Size,
     };
 
+    /// <summary>Whether a cast from the former type may round, trim or shift a value, rather than keep it or fail.</summary>
+    public bool MayChangeValuesOf(ColumnType former) => !KeepsValuesOf(former) && (former.Family, Family) switch
+    {
+        (>= TypeFamily.SmallInt and <= TypeFamily.BigInt, >= TypeFamily.SmallInt and <= TypeFamily.BigInt) => false,
+        (>= TypeFamily.SmallInt and <= TypeFamily.BigInt, TypeFamily.Numeric) => Scale < 0,
+        (TypeFamily.SmallInt or TypeFamily.Integer, TypeFamily.Double) => false,
+        (TypeFamily.Numeric, TypeFamily.Numeric) => Size is not null && (former.Size is null || Scale < former.Scale),
+        _ => !(IsUnpaddedText && former.IsUnpaddedText),
+    };
+
+    private bool IsUnpaddedText => Family is TypeFamily.Text or TypeFamily.Varchar or TypeFamily.Citext or TypeFamily.Enum or TypeFamily.Uuid;
+
     public bool Equals(ColumnType? other) => other is not null
         && (Family, Size, Scale, IsArray, EnumName) == (other.Family, other.Size, other.Scale, other.IsArray, other.EnumName)
         && (CompositeName, Domain, ElementDomain) == (other.CompositeName, other.Domain, other.ElementDomain)

@@ -91,6 +91,8 @@ internal sealed class ColumnHistory
             Notes.Add($"Column '{past.Name}' was dropped after that moment. To recover its values, add it again or use 'into'");
         else if (StorageOf(found.Type) != StorageOf(past.Type))
             throw Refusal(past, $"had the type {past.Type} at that moment, and now has {found.Type}");
+        else if (found.Conversions is not null && found.Conversions != past.Conversions)
+            throw Refusal(past, "was converted by ALTER COLUMN TYPE after that moment, and an undo cannot repeat the cast or USING expression");
         else if (found.Type.Family != past.Type.Family)
             Notes.Add($"Column '{found.Name}' has changed its type. Its past values do not pass through a USING expression");
         return found;

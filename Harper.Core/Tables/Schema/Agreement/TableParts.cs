@@ -59,6 +59,9 @@ internal sealed record ColumnDeclaration(string Name, ColumnType Type)
     /// <summary>The encoded value, in base64, of the rows that were stored before the column was added; null: they have none.</summary>
     public string? MissingValue { get; init; }
 
+    /// <summary>How often ALTER COLUMN TYPE has computed new values, which an undo cannot repeat for past rows; null: never.</summary>
+    public int? Conversions { get; init; }
+
     /// <summary>The sequence whose next value is its default, as for a serial or an identity.</summary>
     public string? Sequence { get; init; }
 

@@ -93,6 +93,8 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         if (TriggerEdits.Naming(Table, before.Name).Any())
             throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used in a trigger definition");
         new TableTerms(draft, stored).CheckConversion(column, value, isGiven: step.Using is not null);
+        if (!IsItself(value, column) || column.Type.MayChangeValuesOf(before.Type))
+            column = column with { Conversions = (before.Conversions ?? 0) + 1 };
         draft.Put(name, column with { Default = Retyped(before, column) });
         if (ViewEdits.Readers(draft.Schema, name, before.Name).Any())
             throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used by a view or rule");
