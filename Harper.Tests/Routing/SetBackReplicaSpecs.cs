@@ -1,3 +1,4 @@
+using Harper.Actors.Routing.Keeping;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
@@ -61,6 +62,39 @@ public sealed class SetBackReplicaSpecs
 
         replica = await cluster.StartAgainAsync(replica, options => options with { Stores = images[0] });
         await UntilStoredAsync(replica);
+    }
+
+    [Fact]
+    public async Task A_restored_replica_should_not_resurrect_the_rows_of_an_emptied_table()
+    {
+        const long PastPurge = (long)(2 * RoutedKeeper.SettleMarginMs);
+        var (cluster, disks) = await StartAsync(2, Replicas);
+        await using var ended = cluster;
+        var (other, replica) = (cluster[0], cluster[1]);
+        await other.CallAsync(new { operation = "insert", table = "dog", records = Ids.Select(id => new { id }), replicatedConfirmation = 1 });
+        var backup = ImageOf(disks[replica.Name]);
+        await other.CallAsync(new { operation = "delete", table = "dog", ids = Ids, replicatedConfirmation = 1 });
+        cluster.Nodes.ForEach(node => node.MoveClock(PastPurge));
+        await Wait.UntilAsync(PurgeAsync, "the tombstones are purged");
+        await TrimAsync(cluster);
+
+        await cluster.StopAsync(other);
+        replica = await cluster.StartAgainAsync(replica, options => options with { Stores = backup });
+        await replica.Databases.Find(DatabaseName.Data)!.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Restored()]));
+        Assert.Equal(Ids.Length, RowsOn(replica));
+        foreach (var node in new[] { replica, other }) await cluster.StartAgainAsync(node, options => options with { ClockAheadMs = PastPurge });
+        await cluster.UntilProvenAsync();
+
+        await Wait.UntilAsync(() => cluster.Nodes.Sum(RowsOn) == 0, "no node has a row", seen: () => string.Join(' ', cluster.Nodes.Select(RowsOn)));
+
+        static int RowsOn(ClusterNode node) => Ids.Count(id => RoutedCluster.Stored(node, id) is not null);
+
+        async Task<bool> PurgeAsync()
+        {
+            var database = other.Databases.Find(DatabaseName.Data)!;
+            await database.CommitAsync(new CommitRequest.Settle(database.LogEnd));
+            return RowsOn(other) == 0;
+        }
     }
 
     [Fact]

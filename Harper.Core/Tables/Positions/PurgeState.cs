@@ -21,7 +21,7 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     public static PurgeState Of(ReplicationPositions positions, DatabaseCatalog catalog, NodeName self, NodeName peer)
     {
         var partial = catalog.Tables.Values.Where(table => table.IsThinned || table.WasDroppedAlone).Select(table => table.Name);
-        var complete = positions.Since is null ? TableFilter.AllBut(partial).Bounded : TableFilter.None;
+        var complete = positions is { Since: null, MayHaveLostRows: false } ? TableFilter.AllBut(partial).Bounded : TableFilter.None;
         var stages = catalog.Hidden.Count > TableFilter.MaxNames ? TableFilter.All : TableFilter.Only(catalog.Hidden.Keys);
         return new(positions.Settled.ToImmutableDictionary(origin => origin.Key, origin => origin.Value.Through), complete, stages)
         {

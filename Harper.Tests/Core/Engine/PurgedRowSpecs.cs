@@ -57,6 +57,18 @@ public sealed class PurgedRowSpecs : IDisposable
         Assert.Equal((null, null, "id=kept"), (_voter.Read("a"), _voter.Read("b"), _voter.Read("kept")));
     }
 
+    [Fact]
+    public void A_restored_node_should_keep_the_rows_that_its_source_may_have_lost_in_a_repair()
+    {
+        var repaired = _leader.Engine.Positions with { MayHaveLostRows = true };
+        var copy = CopyFrom(_leader.Name) with { Purges = PurgeState.Of(repaired, _leader.Engine.Catalog, _leader.Name, Peer) };
+        foreach (var entry in _entries) _voter.Commit(entry);
+        _voter.Commit(new CommitRequest.Positions([new PositionUpdate.Restored()]));
+        _voter.Commit(new CommitRequest.CopyChunk([], copy) { EmptyTable = TestDatabase.Dogs });
+
+        Assert.Equal("id=kept", _voter.Read("kept"));
+    }
+
     public void Dispose()
     {
         _leader.Dispose();

@@ -15,7 +15,7 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
     public static PurgedRows? In(CommitGroup group, NodeName source, CopyCursor? copy, CommitRequest.MergeRows? compared)
     {
         // A replica that has lost rows cannot tell them from deleted ones.
-        if (new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore) return null;
+        if (new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore || group.Positions.MayHaveLostRows) return null;
         if (group.Positions.Settled.IsEmpty || (copy is null && compared is null)) return null;
         if (copy is not null)
         {
