@@ -29,7 +29,7 @@ internal sealed class WriteRefusal(DiskRoom? room)
     {
         CommitRequest.Local local => local.Writes.Any(write => write.Mode != WriteMode.Delete),
         CommitRequest.Draft or IndexBuilds.Slice or UniqueValidation.Slice => true,
-        CommitRequest.Schema schema => schema.Edits.Any(edit => edit is not SchemaEdit.DropTable),
+        CommitRequest.Schema schema => schema.Edits.Any(edit => edit is not (SchemaEdit.DropTable or SchemaEdit.EmptyDatabase)),
         CommitRequest.FillValues fill => fill.Rows.Length > 0,
         CommitRequest.CopyChunk chunk => chunk.Changes.Length > 0,
         CommitRequest.Remote or CommitRequest.MergeRows or CommitRequest.Quarantine or CommitRequest.Held or CommitRequest.HeldBlob or CommitRequest.LooseBlob => true,

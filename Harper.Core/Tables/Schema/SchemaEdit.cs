@@ -91,6 +91,11 @@ public abstract record SchemaEdit
         internal Positions.ReceivedVersions? Received { get; init; }
     }
 
+    /// <summary>Drops the tables for a forwarded drop_database, and saves the rows that its node had not received.</summary>
+    /// <param name="DroppedAt">The version at which Raft has dropped the tables of SQL; 0: it has not.</param>
+    /// <param name="HadQuorum">Raft has dropped the strongly consistent tables, if there were any.</param>
+    internal sealed record EmptyDatabase(Positions.ReceivedVersions Received, double DroppedAt, bool HadQuorum) : SchemaEdit;
+
     /// <summary>Carries out a drop that the cluster has decided at a version, of the table that was made at <paramref name="Born"/>.</summary>
     internal sealed record EndTable(TableName Table, double Version, double Born) : SchemaEdit;
 

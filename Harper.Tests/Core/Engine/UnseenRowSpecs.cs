@@ -44,7 +44,60 @@ public sealed class UnseenRowSpecs : IDisposable
         Assert.Equal(kept > 0, DisplacedTables.Alarms(view.Catalog).Any());
     }
 
+    [Fact]
+    public void A_drop_during_a_full_copy_should_keep_the_rows_that_the_copy_has_not_reached()
+    {
+        _node.CreateTable(TestDatabase.Dogs);
+        var before = _node.Engine.Positions;
+        _node.Write(Declaring.Put("dogs", "unseen"));
+        _node.Write(Declaring.Put("dogs", "copied"));
+        var vector = _node.Engine.Positions.Through;
+        var copying = before with { Seen = vector, Copy = new(_node.Name, Guid.NewGuid(), vector, 0, null, default, 0, 0, Merging: true) };
+
+        Edit(new SchemaEdit.DropTable(TestDatabase.Dogs) { Received = ReceivedVersions.Of(copying) });
+
+        Assert.Equal(2, _node.Engine.Counts.Rows.Values.Sum());
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(2, 2)]
+    [InlineData(20_001, 20_002)]
+    public void A_forwarded_drop_of_the_database_should_keep_them_also_when_it_is_repeated(int unseen, int kept)
+    {
+        var received = WriteToDeclaredTable(unseen);
+        var droppedAt = _node.Now += 10;
+        Edit(new SchemaEdit.EndTable(HiddenTables.Schema, droppedAt, 0));
+        Edit(new SchemaEdit.EmptyDatabase(received, droppedAt, HadQuorum: true));
+        Edit(new SchemaEdit.EmptyDatabase(ReceivedVersions.Of(_node.Engine.Positions), 0, HadQuorum: true));
+
+        using var view = _node.Reopen().OpenView(_node.Now);
+        Assert.Equal(kept, view.Catalog.Tables.Values.Sum(table => Declaring.Rows(view, table).Count));
+        Assert.Equal(kept > 0, DisplacedTables.Alarms(view.Catalog).Any());
+    }
+
+    [Fact]
+    public void A_forwarded_drop_of_the_database_without_a_quorum_should_be_refused_and_change_nothing()
+    {
+        var drop = new SchemaEdit.EmptyDatabase(WriteToDeclaredTable(unseen: 1), 0, HadQuorum: false);
+        _node.CreateTable(new("cats"));
+
+        _node.Commit<CommitResult.Rejected>(new CommitRequest.Schema([drop]));
+
+        using var view = _node.Reopen().OpenView(_node.Now);
+        Assert.Equal([0, 2], view.Catalog.Tables.Values.Select(table => Declaring.Rows(view, table).Count).Order());
+    }
+
     public void Dispose() => _node.Dispose();
+
+    private ReceivedVersions WriteToDeclaredTable(int unseen)
+    {
+        Declare(schema => schema.With(Declaring.Table("dogs") with { Placement = new(IsByCluster: false, null) }), _node.Engine.Positions);
+        _node.Write(Declaring.Put("dogs", "seen"));
+        var received = ReceivedVersions.Of(_node.Engine.Positions);
+        if (unseen > 0) _node.Write([.. Enumerable.Range(0, unseen).Select(key => Declaring.Put("dogs", $"k{key}"))]);
+        return received;
+    }
 
     private void Edit(SchemaEdit edit) => _node.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema([edit]));
 

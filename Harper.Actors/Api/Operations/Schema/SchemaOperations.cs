@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text.Json;
+using Harper.Actors.Agreement;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Core.Commit;
@@ -19,6 +21,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
 
     /// <summary>Carries the <see cref="ReceivedVersions"/> of a forwarded drop.</summary>
     private const string Received = "received_versions";
+
+    /// <summary>Carries <see cref="SchemaEdit.EmptyDatabase.DroppedAt"/>.</summary>
+    private const string DroppedAt = "dropped_at";
 
     internal Func<bool> SharesAgreedTables { get; init; } = () => false;
 
@@ -85,15 +90,51 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     private async ValueTask<OperationAnswer> DropDatabaseAsync(DatabaseArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         DatabaseLookup.RefuseOwnSchema(arguments.Database);
-        return await KeepingKeysAsync(databases.Find(arguments.Database), null, DropAsync).ConfigureAwait(false)
-            ? OperationAnswer.Message($"successfully deleted '{arguments.Database}'")
-            : throw OperationError.NotFound($"database '{arguments.Database}' does not exist");
+        var database = databases.Find(arguments.Database);
+        return await KeepingKeysAsync(database, null, DropAsync).ConfigureAwait(false);
 
-        async Task<bool> DropAsync()
+        async Task<OperationAnswer> DropAsync()
         {
-            if (!IsForThisNode(call) && Data is not null) await Data.DecideDropAsync(arguments.Database, null, cancellation).ConfigureAwait(false);
-            return await databases.DropAsync(arguments.Database).ConfigureAwait(false);
+            var forPeers = IsForThisNode(call) ? null : await DecideDropAsync(database, call.Fields, cancellation).ConfigureAwait(false);
+            if (database is not null && await SaveUnseenRowsAsync(database, call).ConfigureAwait(false) is [_, ..] saved)
+                return OperationAnswer.Message($"deleted the tables of '{database.Name}', and kept unreplicated rows in {string.Join(", ", saved)}");
+            return await databases.DropAsync(arguments.Database).ConfigureAwait(false)
+                ? OperationAnswer.Message($"successfully deleted '{arguments.Database}'") with { ForPeers = forPeers }
+                : throw OperationError.NotFound($"database '{arguments.Database}' does not exist");
         }
+    }
+
+    /// <summary>Commits the drop of a database through Raft, and returns the operation to forward.</summary>
+    private async Task<OperationFields> DecideDropAsync(IDatabaseHandle? database, OperationFields fields, CancellationToken cancellation)
+    {
+        if (database is null) return fields.Without(Received);
+        var earlier = LastDrop();
+        fields = fields.With(Received, ReceivedVersions.Of(database.Engine.Readable).ToText());
+        if (Data is not null && !await Data.DecideDropAsync(database.Name, null, cancellation).ConfigureAwait(false))
+            fields = fields.With(Undecided, "true");
+        var droppedAt = LastDrop() > earlier ? LastDrop() : 0;
+        return fields.With(DroppedAt, droppedAt.ToString("R", CultureInfo.InvariantCulture));
+
+        double LastDrop() => database.Engine.Catalog.FindStored(HiddenTables.Schema)?.DroppedUpTo ?? 0;
+    }
+
+    /// <summary>Returns the tables that keep rows which the node of a forwarded drop had not received.</summary>
+    private static async Task<List<string>> SaveUnseenRowsAsync(IDatabaseHandle database, OperationCall call)
+    {
+        if (call.Origin != CallOrigin.Socket || call.Fields.Text(Received) is not { } received) return [];
+        var droppedAt = double.TryParse(call.Fields.Text(DroppedAt), CultureInfo.InvariantCulture, out var at) && double.IsFinite(at) ? at : 0;
+        var empty = new SchemaEdit.EmptyDatabase(ReceivedVersions.Parse(received), droppedAt, HadQuorum: !call.Fields.Has(Undecided));
+
+        // The operation can overtake the Raft commit. If a full disk refuses that commit, the next one still checks its tables.
+        await database.EndTablesAsync([new(HiddenTables.Schema, droppedAt, Born: 0)]).ConfigureAwait(false);
+        if (await database.CommitAsync(new CommitRequest.Schema([empty])).ConfigureAwait(false) is CommitResult.Rejected refused)
+        {
+            throw new OperationError(409, $"Database '{database.Name}' was not dropped on this node: {refused.Message.TrimEnd('.')}. "
+                + "Export what you need, and run drop_database on this node");
+        }
+
+        var saved = database.Engine.Catalog.Tables.Values.Where(table => DisplacedTables.SavedFrom(table) is not null);
+        return [.. saved.Select(table => $"'{database.Name}.{table.Name}'").Order(StringComparer.Ordinal)];
     }
 
     private async ValueTask<OperationAnswer> CreateTableAsync(CreateTableArguments arguments)

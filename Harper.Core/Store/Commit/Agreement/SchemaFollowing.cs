@@ -1,6 +1,5 @@
 using Harper.Core.Identity;
 using Harper.Core.Keys;
-using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
@@ -143,11 +142,10 @@ internal static class SchemaFollowing
 
     private static void SaveUnseen(CommitGroup group, TableState table, PendingRow row, SchemaRow next, double version)
     {
-        // The operation drop_database removes the declarations without a vector, so any write of this node may be unknown to the others.
-        var received = row.Current is null ? ReceivedVersions.Of(group.Positions).Without(group.State.Self) : next.Received;
+        var received = row.Current is null ? UnseenRows.KeptElsewhere(group, table) : next.Received;
         if (received is null) return;
         var before = next.Declaration is TableDeclaration { Placement.IsByCluster: false } successor ? successor.Life.Began : double.PositiveInfinity;
-        new UnseenRows(group, received, before).Save(table, DisplacedTables.NameOfDropped(new TableName(next.Table!), version));
+        new UnseenRows(group, received, before).Save(table, new TableName(next.Table!), version);
     }
 
     /// <summary>Ends the declared table of a name, so that no change up to the version counts. A node that never had one notes that too.</summary>

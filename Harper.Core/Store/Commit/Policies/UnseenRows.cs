@@ -21,10 +21,19 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
     /// <summary>One commit copies at most this much. Beyond that the whole table is kept, which needs no copying.</summary>
     private const int MaxRows = 20_000, MaxBytes = 16 << 20;
 
+    /// <summary>
+    /// Stands in for the vector when Raft commits a drop_database, which carries none. Each node saves its own writes, except that the writer of a
+    /// sharded row may have left it to the replicas.
+    /// </summary>
+    public static ReceivedVersions KeptElsewhere(CommitGroup group, TableState table) =>
+        table.Definition.Residency is null ? ReceivedVersions.Of(group.Positions).Without(group.State.Self) : new([]);
+
     /// <summary>Call before the table is dropped. Afterwards its name may belong to an empty table, which the caller drops instead.</summary>
-    public void Save(TableState table, TableName into)
+    public void Save(TableState table, TableName name, double droppedAt)
     {
-        if (table.Definition.IsAgreed || HiddenTables.Has(table.Name) || group.State.Tables.ContainsKey(into) || !MayHaveAny(table)) return;
+        if (table.Definition.IsAgreed || HiddenTables.Has(table.Name) || !MayHaveAny(table)) return;
+        var into = DisplacedTables.NameOfDropped(name, droppedAt);
+        while (group.State.Tables.ContainsKey(into)) into = DisplacedTables.NameOfDropped(name, ++droppedAt);
         List<(RecordKey Key, Row Row)> unseen = [];
         var bytes = 0L;
         foreach (var (key, row) in RowsOf(group, table).Where(each => IsUnseen(each.Row)))
@@ -72,9 +81,11 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
 
     private Row Standalone(Row row)
     {
+        // A forwarded drop_database checks the saved rows again, by their stamps.
+        if (PartialRow.IsWhole(row.Value)) return row;
         var value = Counter.Settle(row, double.PositiveInfinity).Value;
         var here = RecordBuilder.Only(value, name => !PartialRow.IsElsewhere(RowOverlay.Find(value, name).Span), group.Shapes);
-        return new Row(row.Latest, Alive: true, here, [], [], row.ExpiresAt);
+        return new Row(row.Stamps.Where(stamp => !received.Covers(stamp)).Max(), Alive: true, here, [], [], row.ExpiresAt);
     }
 
     /// <summary>The rows of a table, with the changes of this group.</summary>

@@ -38,6 +38,7 @@ internal static class SchemaResolution
         SchemaEdit.EnsureTable { Declared: true } ensure => Declare(group, ensure.Table),
         SchemaEdit.EnsureTable ensure => Announce(group, ensure.Table),
         SchemaEdit.DropTable drop => WithTable(group, drop.Table, table => Drop(group, table, drop)),
+        SchemaEdit.EmptyDatabase empty => DatabaseDrop.Prepare(group, empty),
         SchemaEdit.NoteUsedKeys used => WithTable(group, Membership.SystemTables.Nodes, table => TableChanges.NoteUsedKeys(group, table, used.Keys)),
         SchemaEdit.MarkDroppedAlone mark => TableLives.Mark(group, mark),
         SchemaEdit.EndTable end => TableLives.End(group, new(end.Table, end.Version, end.Born)),
@@ -70,7 +71,7 @@ internal static class SchemaResolution
     private static void Drop(CommitGroup group, TableState table, SchemaEdit.DropTable drop)
     {
         if (drop.Received is { } received && table.Definition.Replicate != false)
-            new UnseenRows(group, received).Save(table, DisplacedTables.NameOfDropped(drop.Table, group.NextVersion));
+            new UnseenRows(group, received).Save(table, drop.Table, group.NextVersion);
         TableChanges.Drop(group, group.State.Tables[drop.Table]);
     }
 
