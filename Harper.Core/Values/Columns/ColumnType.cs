@@ -116,8 +116,8 @@ internal sealed record ColumnType(TypeFamily Family)
     /// <summary>Whether a cast from the former type may round, trim or shift a value, rather than keep it or fail.</summary>
     public bool MayChangeValuesOf(ColumnType former) => !KeepsValuesOf(former) && (former.Family, Family) switch
     {
-        (>= TypeFamily.SmallInt and <= TypeFamily.BigInt, >= TypeFamily.SmallInt and <= TypeFamily.BigInt) => false,
-        (>= TypeFamily.SmallInt and <= TypeFamily.BigInt, TypeFamily.Numeric) => Scale < 0,
+        ( >= TypeFamily.SmallInt and <= TypeFamily.BigInt, >= TypeFamily.SmallInt and <= TypeFamily.BigInt) => false,
+        ( >= TypeFamily.SmallInt and <= TypeFamily.BigInt, TypeFamily.Numeric) => Scale < 0,
         (TypeFamily.SmallInt or TypeFamily.Integer, TypeFamily.Double) => false,
         (TypeFamily.Numeric, TypeFamily.Numeric) => Size is not null && (former.Size is null || Scale < former.Scale),
         _ => !(IsUnpaddedText && former.IsUnpaddedText),
