@@ -50,9 +50,16 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
                 ? $"Bucket {Text(bucket, "url")}: {Text(bucket, "state")}, lag {Text(bucket, "lag_ms")} ms"
                 : null,
             Voters = status.TryGetProperty("consensus", out var consensus) ? VotersOf(consensus) : null,
-            Alarms = status.TryGetProperty("alarms", out var alarms) && alarms.ValueKind == JsonValueKind.Array ? [.. alarms.EnumerateArray().Select(alarm => alarm.ToString())] : [],
+            Alarms =
+            [
+                .. Items(status, "alarms").Select(alarm => alarm.ToString()),
+                .. Items(status, "waiting_writes").Select(hold => $"Local writes to {Text(hold, "database")} wait: {Text(hold, "reason")}"),
+            ],
         };
     }
+
+    private static List<JsonElement> Items(JsonElement holder, string name) =>
+        holder.TryGetProperty(name, out var list) && list.ValueKind == JsonValueKind.Array ? [.. list.EnumerateArray()] : [];
 
     internal static string Text(JsonElement holder, string name) =>
         holder.ValueKind != JsonValueKind.Object || !holder.TryGetProperty(name, out var value) ? "" : value.ValueKind switch

@@ -4,6 +4,7 @@ using Harper.Actors.Membership;
 using Harper.Actors.Metrics;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Cluster;
+using Harper.Actors.Operations.Overview;
 using Harper.Actors.Operations.Status;
 using Harper.Actors.Operations.Verification;
 using Harper.Actors.Peers;
@@ -21,6 +22,8 @@ namespace Harper.Actors.Cluster;
 /// </summary>
 internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, IDatabaseDirectory databases, SocketStatusWriter sockets, DatabaseComparison comparison)
 {
+    private const string WaitingWrites = "writes";
+
     private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(5);
 
     private readonly NodeStatus _status = new(databases);
@@ -90,7 +93,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
             if (Clocks.Find(peer.Peer) is { } clock) reading.Add(MetricCatalogue.ClockAhead, Math.Sign(clock.AheadMs * clock.SurelyMs) * clock.SurelyMs / 1000, peer.Peer.Value);
         }
         reading.Add(MetricCatalogue.Differences, comparison.Figures.Differed);
-        DatabaseMetrics.UnlessClosed(() => reading.Add(MetricCatalogue.Alarms, Alarms(snapshot).Count));
+        DatabaseMetrics.UnlessClosed(() => reading.Add(MetricCatalogue.Alarms, LastingAlarms(snapshot).Count));
     }
 
     private static void WriteVersion(Utf8JsonWriter writer, ClusterVersion version)
@@ -167,7 +170,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
     }
 
     /// <summary>Problems that need the operator, in whole sentences: clocks that differ, and changes that are held back because of them.</summary>
-    public IEnumerable<string> ClockAlarms(MembershipSnapshot snapshot)
+    private IEnumerable<string> ClockAlarms(MembershipSnapshot snapshot)
     {
         var clocks = Clocks.All.Where(each => each.Reading.IsWorthAWord && snapshot.Plan.Peers.ContainsKey(each.Peer))
             .Select(each => each.Reading.Describe(snapshot.Settings.Self, each.Peer, EngineSettings.Default.MaxClockAheadMs));
@@ -175,9 +178,31 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         return clocks.Concat(held);
     }
 
-    private List<string> Alarms(MembershipSnapshot snapshot) =>
-        [.. ClockAlarms(snapshot), .. LinkReport.Alarms(snapshot.Plan, board), .. MessageAlarms(), .. TrimAlarms(snapshot.Settings.Self),
-            .. CertificateAlarms(), .. OtherAlarms()];
+    /// <summary>Every alarm of this node, for <c>cluster_status</c>, <c>cluster_overview</c> and the metric.</summary>
+    public IEnumerable<Alarm> Alarms(MembershipSnapshot snapshot)
+    {
+        foreach (var text in ClockAlarms(snapshot)) yield return new(PartStatus.Warning, "clock", text);
+        foreach (var text in LinkReport.Alarms(snapshot.Plan, board)) yield return new(PartStatus.Warning, "link", text);
+        foreach (var text in MessageAlarms().Concat(TrimAlarms(snapshot.Settings.Self))) yield return new(PartStatus.Warning, "link", text);
+        foreach (var text in CertificateAlarms()) yield return new(PartStatus.Error, "certificate", text);
+        foreach (var text in OtherAlarms()) yield return new(PartStatus.Error, "node", text);
+        foreach (var route in snapshot.Routes.Problems) yield return new(PartStatus.Warning, "route", $"A route is skipped: {route.Problem}");
+        if (!_status.IsAvailable) yield return new(PartStatus.Warning, "availability", "Its availability is set to Unavailable");
+        foreach (var alarm in databases.All.SelectMany(AlarmsOf)) yield return alarm;
+    }
+
+    private static IEnumerable<Alarm> AlarmsOf(IDatabaseHandle database)
+    {
+        var name = database.Name;
+        if (database.RefusesWrites is { } refusal) yield return new(PartStatus.Error, "storage", $"Database {name} takes no writes: {refusal}");
+        if (database.LocalWrites?.Held is { } hold) yield return new(PartStatus.Warning, WaitingWrites, $"Local writes to {name} wait: {hold.Reason}");
+        if (database.Engine.Counts.QuarantinedTransactions is > 0 and var count)
+            yield return new(PartStatus.Warning, "quarantine", $"The quarantine of {name} holds {count} transaction{(count == 1 ? "" : "s")}");
+    }
+
+    /// <summary>Writes wait briefly after every start. That must not alert anyone, so only <c>waiting_writes</c> lists it.</summary>
+    private List<string> LastingAlarms(MembershipSnapshot snapshot) =>
+        [.. Alarms(snapshot).Where(alarm => alarm.Kind != WaitingWrites).Select(alarm => alarm.Text)];
 
     private IEnumerable<string> MessageAlarms() =>
         from peer in board.All
@@ -195,7 +220,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
 
     private void WriteAlarms(Utf8JsonWriter writer, MembershipSnapshot snapshot)
     {
-        var alarms = Alarms(snapshot);
+        var alarms = LastingAlarms(snapshot);
         if (alarms.Count == 0) return;
         writer.WriteStartArray("alarms");
         foreach (var alarm in alarms) writer.WriteStringValue(alarm);

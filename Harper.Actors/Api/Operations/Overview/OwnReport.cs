@@ -4,7 +4,6 @@ using Harper.Actors.Certificates;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
-using Harper.Actors.Operations.Status;
 using Harper.Actors.Peers;
 using Harper.Core.Certificates;
 using Harper.Core.Commit;
@@ -44,7 +43,7 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
             StoredBytes: ofUsers.Sum(database => database.Statistics.Bytes),
             RecordsWritten: ofUsers.Sum(database => database.Statistics.Records),
             Quarantined: all.Values.Sum(database => database.Statistics.QuarantinedTransactions),
-            Alarms: [.. AlarmsOfNode(snapshot).Concat(all.Values.SelectMany(AlarmsOf)).GroupBy(alarm => alarm.Kind).SelectMany(Shorten)],
+            Alarms: [.. status.Alarms(snapshot).GroupBy(alarm => alarm.Kind).SelectMany(Shorten)],
             Links: [.. snapshot.Plan.Peers.Values.Where(peer => !peer.IsFar).Select(peer => LinkWith(peer, all, now))],
             Copies: [.. all.Values.Select(database => CopyOf(database.Handle, now)).OfType<Copy>()],
             Certificate: certificate,
@@ -113,25 +112,6 @@ internal sealed class OwnReport(MembershipView view, PeerBoard board, IDatabaseD
         certificates?.Current?.Presented(CertificateRow.ReplicationUse, null, DateTimeOffset.UnixEpoch.AddMilliseconds(now))?.Facts is { } facts
             ? new NodeCertificate(facts.Serial, facts.Issuer, facts.ValidFrom.ToUnixTimeMilliseconds(), facts.ValidTo.ToUnixTimeMilliseconds())
             : null;
-
-    private IEnumerable<Alarm> AlarmsOfNode(MembershipSnapshot snapshot)
-    {
-        foreach (var text in status.ClockAlarms(snapshot)) yield return new Alarm(PartStatus.Warning, "clock", text);
-        foreach (var text in Cluster.LinkReport.Alarms(snapshot.Plan, board)) yield return new Alarm(PartStatus.Warning, "link", text);
-        foreach (var text in status.OtherAlarms()) yield return new Alarm(PartStatus.Error, "node", text);
-        foreach (var route in snapshot.Routes.Problems) yield return new Alarm(PartStatus.Warning, "route", $"A route is skipped: {route.Problem}");
-        foreach (var text in status.CertificateAlarms()) yield return new Alarm(PartStatus.Error, "certificate", text);
-        if (!new NodeStatus(databases).IsAvailable) yield return new Alarm(PartStatus.Warning, "availability", "Its availability is set to Unavailable");
-    }
-
-    private static IEnumerable<Alarm> AlarmsOf(Database database)
-    {
-        var (handle, name) = (database.Handle, database.Handle.Name);
-        if (handle.RefusesWrites is { } refusal) yield return new Alarm(PartStatus.Error, "storage", $"Database {name} takes no writes: {refusal}");
-        if (handle.LocalWrites?.Held is { } hold) yield return new Alarm(PartStatus.Warning, "writes", $"Local writes to {name} wait: {hold.Reason}");
-        if (database.Statistics.QuarantinedTransactions is > 0 and var count)
-            yield return new Alarm(PartStatus.Warning, "quarantine", $"The quarantine of {name} holds {(count == 1 ? "1 transaction" : $"{count} transactions")}");
-    }
 
     private static IEnumerable<Alarm> Shorten(IGrouping<string, Alarm> alarms) => alarms.Count() - MostAlarmsOfAKind is > 0 and var more
         ? alarms.Take(MostAlarmsOfAKind).Append(alarms.First() with { Text = $"And {more} more of this kind, which cluster_status names" })
