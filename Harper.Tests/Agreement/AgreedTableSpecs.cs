@@ -178,6 +178,7 @@ public sealed class AgreedTableSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    [RaisesAlarm("without the agreement of the cluster")]
     public async Task A_write_that_a_node_has_made_without_asking_should_be_named_in_an_alarm_wherever_it_comes()
     {
         var (database, elder) = (office.Nodes[0].Data!, new NodeName("elder"));

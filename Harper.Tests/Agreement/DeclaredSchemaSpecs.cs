@@ -173,6 +173,7 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     }
 
     [Fact]
+    [RaisesAlarm("the records that this node had under that name")]
     public void A_table_that_an_operation_made_under_the_same_name_on_another_node_should_keep_its_rows_there()
     {
         using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
@@ -191,6 +192,7 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     }
 
     [Fact]
+    [RaisesAlarm("has written to a table of its own")]
     public void A_write_to_another_table_of_the_same_name_should_be_left_out_and_noted()
     {
         var (write, stamp) = (Put("pets", "own", ("age", "old")), new Stamp(_node.Now += 10, new NodeName("other")));

@@ -161,6 +161,7 @@ public sealed class DraftSpecs : IDisposable
     }
 
     [Fact]
+    [RaisesAlarm("before the table was agreed, and another record has its unique value")]
     public void A_write_from_before_the_agreement_should_be_noted_if_it_brings_a_unique_value_that_is_taken()
     {
         Decide(Insert("a", ("chip", 1)));

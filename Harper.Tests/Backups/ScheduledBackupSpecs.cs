@@ -46,6 +46,7 @@ public sealed class ScheduledBackupSpecs
     }
 
     [Fact]
+    [RaisesAlarm("The scheduled backup into ... failed")]
     public async Task A_failed_backup_should_be_an_alarm_until_one_is_good_and_only_own_old_ones_should_go()
     {
         using var place = new TemporaryFolder();

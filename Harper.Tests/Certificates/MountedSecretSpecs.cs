@@ -35,6 +35,7 @@ public sealed class MountedSecretSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [RaisesAlarm("The certificate that this node shows to its peers has expired")]
     public async Task An_expired_certificate_should_raise_an_alarm_and_be_named_in_errors_until_it_is_renewed()
     {
         var (a, b) = await StartPairAsync();

@@ -162,6 +162,7 @@ public sealed class SecureJoinSpecs : IAsyncDisposable
 
     [Fact]
     [Slow]
+    [RaisesAlarm("No member lets this node in as X")]
     public async Task A_renamed_node_should_raise_an_alarm_until_it_has_a_certificate_for_its_new_name()
     {
         var prefix = Loopback.TakePrefix();

@@ -48,6 +48,7 @@ public sealed class ClockSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [RaisesAlarm("The clock of X is ... the clock of this node", "here until ..., because the clock of X was ahead", "is not the same on X")]
     public async Task Rows_that_are_held_back_by_a_clock_should_be_named_until_they_are_there()
     {
         var right = await StartAsync(2, 0);

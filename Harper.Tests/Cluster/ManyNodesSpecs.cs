@@ -37,6 +37,7 @@ public sealed class ManyNodesSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [RaisesAlarm("no longer has writes of this node that X lacks")]
     public async Task Connections_at_rest_should_show_and_store_the_next_write_and_notice_a_loss()
     {
         var (a, b) = (await StartAsync(1, 2), await StartAsync(2, 1));
@@ -59,7 +60,7 @@ public sealed class ManyNodesSpecs : ClusterSpecBase
         await a.InsertAsync("dog", 3, "a");
         Assert.False(await AlarmsAsync());
         await data.CommitAsync(new Harper.Core.Commit.CommitRequest.TrimLog(data.LogEnd));
-        await Wait.UntilAsync(AlarmsAsync, "a trim of what the absent peer lacks raises an alarm");
+        await a.UntilRaisedAsync("no longer has writes of this node");
     }
 
     [Fact]

@@ -11,6 +11,7 @@ public sealed class MissingBlobSpecs : ClusterSpecBase
     private readonly TransportFaults _faultsOfFirst = new();
 
     [Fact]
+    [RaisesAlarm("Blob contents are missing on this node")]
     public async Task A_content_should_be_reported_missing_until_the_only_node_that_has_it_returns()
     {
         var (a, b, digest) = await StartPairAsync();

@@ -105,6 +105,7 @@ public sealed class TreeSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [RaisesAlarm("is a hub of this leaf, but no known member", "cannot take the changes of this leaf")]
     public async Task A_leaf_should_say_so_when_its_hub_is_unknown_or_cannot_take_its_changes()
     {
         var a = await StartAsync(Options(A, null) with { KnowsLeaves = false });

@@ -35,6 +35,7 @@ public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes
     private readonly ComponentNode _a = nodes.A, _b = nodes.B;
 
     [Fact]
+    [RaisesAlarm("X did not take ...", "Component '...")]
     public async Task A_deployment_that_a_peer_refuses_should_say_so_fail_the_command_and_raise_an_alarm_until_it_is_mended()
     {
         var mighty = new Application { ["roles.yaml"] = "boss: {super_user: true}" };

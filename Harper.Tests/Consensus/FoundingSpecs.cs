@@ -28,6 +28,7 @@ public sealed class FoundingSpecs
     }
 
     [Fact]
+    [RaisesAlarm("alone, and may lack records of it")]
     public async Task A_replicated_drop_without_a_majority_should_drop_the_table_where_it_arrives_and_give_no_key_twice()
     {
         await using var cluster = await JoinedAsync(4);

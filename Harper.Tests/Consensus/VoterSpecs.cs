@@ -10,6 +10,7 @@ namespace Harper.Tests.Consensus;
 public sealed class VoterSpecs
 {
     [Fact]
+    [RaisesAlarm("Agreed tables and locks stand still")]
     public async Task A_lock_should_have_one_holder_whatever_befalls_the_voters()
     {
         await using var cluster = new VoterCluster(3);

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
 using Harper.Tests.Support;
 using Microsoft.CodeAnalysis;
@@ -15,7 +16,11 @@ public sealed partial class AlarmPageSpecs
     private const int FewestWords = 4;
 
     private static readonly string[] Rows =
-        [.. File.ReadLines(Path.Combine(Repository.Root, "docs", "reference", "alarms.md")).Where(line => line.StartsWith("| `", StringComparison.Ordinal))];
+        [.. File.ReadLines(Path.Combine(Repository.Root, "docs", "reference", "alarms.md")).Where(line => Row().IsMatch(line))];
+
+    /// <summary>The bold quotations.</summary>
+    private static readonly string[] Alarms =
+        [.. Rows.SelectMany(row => row.Split('|')[1].Split("**").Where((_, index) => index % 2 == 1)).Select(bold => bold.Trim('`'))];
 
     /// <summary>Each quotation in the first column, as the fixed pieces between its names and dots.</summary>
     private static readonly string[][] Quotations =
@@ -37,6 +42,21 @@ public sealed partial class AlarmPageSpecs
     }
 
     [Fact]
+    public void Every_alarm_should_be_raised_by_a_spec_outside_the_long_run()
+    {
+        var raised = (
+            from method in typeof(AlarmPageSpecs).Assembly.GetTypes().SelectMany(type => type.GetMethods())
+            from mark in method.GetCustomAttributes<RaisesAlarmAttribute>()
+            where method.GetCustomAttribute<FactAttribute>() is { Skip: null } and not LongRunFactAttribute
+            from quotation in mark.Quotations
+            select quotation).ToList();
+        var (untested, unlisted) = (Alarms.Except(raised).ToList(), raised.Except(Alarms).ToList());
+
+        Assert.True(untested.Count == 0, $"Each alarm needs a spec with [RaisesAlarm]:\n{string.Join('\n', untested)}");
+        Assert.True(unlisted.Count == 0, $"docs/reference/alarms.md needs these in bold:\n{string.Join('\n', unlisted)}");
+    }
+
+    [Fact]
     public void The_page_should_quote_only_words_that_the_code_has()
     {
         var lines = Server.SelectMany(source => source.Text.Split('\n')).Where(line => line.Contains('"', StringComparison.Ordinal)).ToList();
@@ -54,11 +74,12 @@ public sealed partial class AlarmPageSpecs
             where Warns(node)
             let words = WordsOf(node)
             where Word().Count(words) >= FewestWords
-            select $"{source.File}: {words}").ToList();
-        var unlisted = messages.Where(message => !Quotations.Any(pieces => Has(message, pieces))).ToList();
+            let quotations = IsAlarm(node) ? Alarms.Select(alarm => Variable().Split(alarm)) : Quotations
+            select (Text: $"{source.File}: {words}", IsListed: quotations.Any(pieces => Has(words, pieces)))).ToList();
+        var unlisted = messages.Where(message => !message.IsListed).Select(message => message.Text).ToList();
 
         Assert.True(messages.Count > Rows.Length, $"Only {messages.Count} warnings were found in the code");
-        Assert.True(unlisted.Count == 0, $"docs/reference/alarms.md needs a row that quotes a few words of each:\n{string.Join('\n', unlisted)}");
+        Assert.True(unlisted.Count == 0, $"docs/reference/alarms.md must quote a few words of each, bold for an alarm:\n{string.Join('\n', unlisted)}");
     }
 
     private static bool Has(string text, string[] pieces)
@@ -79,13 +100,17 @@ public sealed partial class AlarmPageSpecs
         InvocationExpressionSyntax call => WarningCall().IsMatch(call.Expression.ToString())
             || call.ArgumentList.Arguments.Any(argument => argument.ToString() is "isAlarm: true" or "LogLevel.Warning" or "LogLevel.Error"),
         AttributeSyntax attribute => MayWarn().IsMatch(attribute.ToString()),
-        YieldStatementSyntax or ArrowExpressionClauseSyntax => node.FirstAncestorOrSelf<MemberDeclarationSyntax>()!.ChildTokens()
-            .Any(name => name.Text.Contains("Alarms", StringComparison.Ordinal)),
-        _ => false,
+        _ => IsAlarm(node),
     };
+
+    private static bool IsAlarm(SyntaxNode node) => node is YieldStatementSyntax or ArrowExpressionClauseSyntax
+        && node.FirstAncestorOrSelf<MemberDeclarationSyntax>()!.ChildTokens().Any(name => name.Text.Contains("Alarms", StringComparison.Ordinal));
 
     private static string WordsOf(SyntaxNode node) => string.Join('…', node.DescendantTokens()
         .Where(token => token.Kind() is SyntaxKind.StringLiteralToken or SyntaxKind.InterpolatedStringTextToken).Select(token => token.ValueText));
+
+    [GeneratedRegex(@"^\| \**`")]
+    private static partial Regex Row();
 
     [GeneratedRegex(@"\.\.\.|\b[XYDT]\b")]
     private static partial Regex Variable();

@@ -92,6 +92,7 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [RaisesAlarm("The filter on rows of ... cannot be kept", "does not flow between X and Y")]
     public async Task A_filter_that_only_one_node_has_or_that_is_wrong_should_let_nothing_flow_and_say_why()
     {
         var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
@@ -174,6 +175,7 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [RaisesAlarm("but do not exchange its tables of")]
     public async Task Hubs_of_one_edge_should_raise_an_alarm_when_they_do_not_replicate_directly()
     {
         var (hub, edge, third) = (await StartAsync(Hub), await StartAsync(Edge), await StartAsync(Third));

@@ -40,6 +40,7 @@ public sealed class ResourceExhaustionSpecs
     }
 
     [Fact]
+    [RaisesAlarm("is close to its limit of open files")]
     public async Task Idle_connections_should_not_take_the_file_descriptors_that_storage_needs()
     {
         const int limit = 1024;

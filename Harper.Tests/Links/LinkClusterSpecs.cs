@@ -11,6 +11,7 @@ namespace Harper.Tests.Links;
 public sealed class LinkClusterSpecs : ClusterSpecBase
 {
     [Fact]
+    [RaisesAlarm("is paused: no changes cross it")]
     public async Task A_pause_should_stop_changes_both_ways_over_a_restart_show_on_both_nodes_and_lose_nothing()
     {
         var (a, b) = await PairAsync();

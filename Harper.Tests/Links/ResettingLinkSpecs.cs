@@ -20,6 +20,7 @@ public sealed class ResettingLinkSpecs : ClusterSpecBase
     [InlineData("large rows", false)]
     [InlineData("large rows", true)]
     [InlineData("large transactions", false)]
+    [RaisesAlarm("Replication from X keeps losing its connection")]
     public async Task Data_should_arrive_and_the_link_should_raise_an_alarm(string load, bool isFullCopy)
     {
         var prefix = Loopback.TakePrefix();

@@ -21,6 +21,7 @@ public sealed class IncompleteNodeSpecs : IAsyncDisposable
     public ValueTask DisposeAsync() => _nodes.DisposeAsync();
 
     [Fact]
+    [RaisesAlarm("is incomplete on this node")]
     public async Task A_repairing_node_should_refuse_reads_and_destroy_nothing_until_it_has_all_rows()
     {
         var (healthy, damaged) = await StartPausedPairAsync();

@@ -20,6 +20,7 @@ public sealed class IncompleteSourceSpecs : ClusterSpecBase
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [RaisesAlarm("may have lost rows, because its repair found no complete replica")]
     public async Task Two_damaged_replicas_should_stay_incomplete_until_the_third_returns_or_is_removed(bool returns)
     {
         var (first, second, third) = (await StartAsync(First), await StartAsync(Second), await StartAsync(Third));

@@ -51,6 +51,7 @@ public sealed class ReferralSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [RaisesAlarm("An original has placed some records on")]
     public async Task A_referral_should_reach_ours_as_one_and_no_original_at_all()
     {
         var node = await StartWithReferralsAsync();

@@ -158,6 +158,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
     [Theory]
     [InlineData(false), InlineData(true)]
     [Slow]
+    [RaisesAlarm("Shard ... is not defined")]
     public async Task A_record_should_move_whole_when_what_decides_its_place_changes(bool routes)
     {
         object[] places = [new { prefix = "dog", nodes = new[] { NameOf(2) } }, new { value = "cat", shard = 1 }];

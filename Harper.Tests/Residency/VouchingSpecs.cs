@@ -69,6 +69,7 @@ public sealed class VouchingSpecs : IHolders, IClock
     }
 
     [Fact]
+    [RaisesAlarm("Some records are whole on no node that answers")]
     public async Task A_record_whose_last_holder_is_lost_should_be_named_until_it_is_replaced()
     {
         _answer.SetResult(HolderAnswer.Of([PartialRow.Fingerprint(Read())]));
@@ -81,6 +82,18 @@ public sealed class VouchingSpecs : IHolders, IClock
         Write(WriteMode.Put);
         await FinishAsync(StepAsync());
         Assert.Empty(ResidencyReport.AlarmsOf(_table));
+    }
+
+    [Fact]
+    [RaisesAlarm("have not confirmed them for a minute")]
+    public async Task A_record_that_its_replica_does_not_confirm_should_raise_an_alarm_after_a_minute()
+    {
+        _answer.SetResult(HolderAnswer.Of([0UL]));
+        await FinishAsync(StepAsync());
+        Assert.Empty(ResidencyReport.AlarmsOf(_table));
+
+        for (; NowMs < 100_000; NowMs += 20_000) await FinishAsync(StepAsync());
+        Assert.Contains("have not confirmed them", Assert.Single(ResidencyReport.AlarmsOf(_table)), StringComparison.Ordinal);
     }
 
     [Fact]

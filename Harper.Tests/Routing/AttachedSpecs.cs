@@ -188,6 +188,7 @@ public sealed class AttachedSpecs
     }
 
     [Fact]
+    [RaisesAlarm("Changes wait on their way")]
     public async Task A_bridged_v5_should_miss_neither_an_addition_below_a_sum_nor_the_writes_of_a_replica_that_is_away()
     {
         await using var cluster = await FilledAsync(2, copies: 1);

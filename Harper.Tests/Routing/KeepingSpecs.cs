@@ -138,6 +138,7 @@ public sealed class KeepingSpecs
     }
 
     [Fact]
+    [RaisesAlarm("Counters may include additions")]
     public async Task A_reset_that_comes_after_the_sum_should_need_a_full_row_and_be_an_alarm_until_the_rule_is_set()
     {
         await using var cluster = await StartAsync(2, OnTheFirstTwo, options: given => given with { IsBrisk = true });
@@ -180,6 +181,7 @@ public sealed class KeepingSpecs
     }
 
     [Fact]
+    [RaisesAlarm("Deleted records may be back")]
     public async Task A_restored_node_should_withhold_an_old_record_that_its_new_holder_lacks_and_name_a_young_one()
     {
         await using var cluster = await StartAsync(3, OnTheFirstTwo, options: given => given with { IsBrisk = true });

@@ -42,6 +42,7 @@ public sealed class RoutingLifeSpecs
     }
 
     [Fact]
+    [RaisesAlarm("This node has only its share of the records")]
     public async Task Only_the_share_of_a_node_should_move_when_it_joins_is_lost_returns_or_is_removed()
     {
         await using var cluster =
@@ -135,6 +136,7 @@ public sealed class RoutingLifeSpecs
     }
 
     [Fact]
+    [RaisesAlarm("All holders of some records are away", "Records may be gone for good")]
     public async Task Last_copies_should_be_missed_aloud_and_given_up_only_by_force()
     {
         await using var cluster =
@@ -161,6 +163,7 @@ public sealed class RoutingLifeSpecs
     }
 
     [Fact]
+    [RaisesAlarm("The copies on X do not count now")]
     public async Task Last_copies_that_one_node_drops_should_be_missed_aloud()
     {
         await using var cluster = await RoutedCluster.StartAsync(2, new { copies = 1 });
@@ -176,6 +179,7 @@ public sealed class RoutingLifeSpecs
     }
 
     [Fact]
+    [RaisesAlarm("Some records of T lie only on")]
     public async Task Last_copies_behind_a_closed_direction_should_be_missed_aloud()
     {
         await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 1 }, options: given => given with { Faults = new TransportFaults() });
@@ -197,6 +201,7 @@ public sealed class RoutingLifeSpecs
         Assert.NotEmpty((await StatusAsync(cluster[0])).GetProperty("alarms").EnumerateArray());
 
         await Wait.UntilAsync(() => cluster.Nodes[..2].TrueForAll(node => RoutedCluster.Routed(node).Routing?.Loss is not null), "the loss is stored");
+        await UntilAlarmAsync(cluster[0], $"lie only on {cluster[2].Name}");
         object[] reads =
         [
             new { operation = "sql", sql = "SELECT COUNT(*) FROM data.dog" },

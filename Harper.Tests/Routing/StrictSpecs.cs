@@ -138,6 +138,7 @@ public sealed class StrictSpecs(StrictSpecs.Nodes nodes) : IClassFixture<StrictS
     }
 
     [Fact]
+    [RaisesAlarm("copies are asked for, but only")]
     public async Task A_place_with_too_few_nodes_should_raise_an_alarm_and_get_no_copy_elsewhere()
     {
         var places = new object[] { new { prefix = "FEW", nodes = new[] { North.Name }, copies = 2 }, new { prefix = "NONE", shard = 7 } };

@@ -14,6 +14,7 @@ namespace Harper.Tests.Routing;
 public sealed class UnknownTableLogSpecs
 {
     [Fact]
+    [RaisesAlarm("The rule is strict, but the", "has taken topics below")]
     public async Task A_node_that_is_cut_off_while_a_strict_table_is_made_should_log_none_of_the_records_that_it_refuses()
     {
         await using var nodes = new LinkedNodes<LocalNode>((address, settings) => new LocalNode(address, settings));

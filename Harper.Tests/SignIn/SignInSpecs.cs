@@ -73,6 +73,7 @@ public sealed class SignInSpecs(SignInCluster cluster) : IClassFixture<SignInClu
     }
 
     [Theory, InlineData("time"), InlineData("signing key"), InlineData("role"), InlineData("namesake"), InlineData("API key")]
+    [RaisesAlarm("authentication.oidc.roles names the role")]
     public async Task Every_road_should_take_a_token_and_end_with_it(string cause)
     {
         var token = cause == "API key" ? await KeyAsync("roads") : await Provider.TokenAsync("bob", new { exp = (long)(cluster.Clock.NowMs / 1000) + 200 });
@@ -171,6 +172,7 @@ public sealed class SignInSpecs(SignInCluster cluster) : IClassFixture<SignInClu
     }
 
     [Fact]
+    [RaisesAlarm("The keys of the provider ... cannot be fetched")]
     public async Task A_node_should_start_without_its_provider_and_learn_of_keys_that_changed_while_it_was_down()
     {
         var (token, dropped) = (await Provider.TokenAsync("alice"), await KeyAsync("dropped"));

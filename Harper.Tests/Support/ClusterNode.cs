@@ -274,7 +274,8 @@ public sealed class ClusterNode : IAsyncDisposable
             Stores = _options.Stores,
             OpenEngine = (name, store, now) =>
                 DatabaseEngine.Open(
-                    store, name, new NodeName(Name), EngineSettings.Default with { Shard = _options.Shard, Computed = _options.Computed }, now, Guid.NewGuid),
+                    _options.WrapStore(store), name, new NodeName(Name),
+                    EngineSettings.Default with { Shard = _options.Shard, Computed = _options.Computed }, now, Guid.NewGuid),
             Folders = DatabaseFolders.Below("/databases"),
             Fail = reason => Log.Add($"FAILED: {reason}"),
             Members = _cluster.View,
@@ -354,6 +355,8 @@ public sealed record ClusterNodeOptions(string Name)
 
     /// <summary>What the disk would be: kept while the node is stopped.</summary>
     public MemoryStoreFactory Stores { get; init; } = new();
+
+    public Func<Harper.Core.Storage.IOrderedStore, Harper.Core.Storage.IOrderedStore> WrapStore { get; init; } = store => store;
 
     public Guid NodeId { get; init; } = Guid.NewGuid();
 

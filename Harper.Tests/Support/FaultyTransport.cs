@@ -43,6 +43,9 @@ public sealed class TransportFaults
     /// <summary>The questions to holders that vanish.</summary>
     public Predicate<HolderQuestion>? Loses { get; set; }
 
+    /// <summary>The handshake omits this capability, as that of an older release does.</summary>
+    public string? HiddenCapability { get; init; }
+
     public void Count(int bytes) => Interlocked.Add(ref _received, bytes);
 
     /// <summary>The next messages sent vanish.</summary>
@@ -137,7 +140,12 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
         public async ValueTask SendAsync(ReadOnlyMemory<byte> message, CancellationToken cancellation, bool more = false)
         {
             if (_database is null && ControlFrameCodec.IsControl(message.Span) && ControlFrameCodec.Decode(message.Span, FrameLimits.Default) is ControlFrame.PeerName name)
+            {
                 _database = name.Database.Value;
+                if (faults.HiddenCapability is { } hidden && name.Announcement is { } own)
+                    message = ControlFrameCodec.Encode(name with { Announcement = own with { Capabilities = own.Capabilities.Remove(hidden) } });
+            }
+
             if (Watched(message) is ControlFrame.HolderRequest request)
             {
                 if (faults.Loses?.Invoke(HolderQuestion.Read(request.Question)) == true) return;

@@ -16,6 +16,7 @@ public sealed class V5ComparisonSpecs : ClusterSpecBase
     private readonly V5Node _peer = new(V5) { Operation = (operation, _) => operation == "describe_table" ? new { record_count = Rows } : null };
 
     [Fact]
+    [RaisesAlarm("differ on that original")]
     public async Task A_comparison_at_an_interval_should_come_to_every_record_and_raise_an_alarm_for_one_that_differs()
     {
         var node = await StartAsync(TimeSpan.FromMilliseconds(200));

@@ -124,6 +124,7 @@ public sealed class SchemaChangeSpecs(WritingNode node)
     }
 
     [Fact]
+    [RaisesAlarm("has values of a former type")]
     public async Task Values_of_a_former_type_should_raise_an_alarm_that_outlasts_a_restart_until_the_last_is_updated()
     {
         await using var own = await new ComponentNode(Loopback.TakePrefix() + ".2").StartAsync();

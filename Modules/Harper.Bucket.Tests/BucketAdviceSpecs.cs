@@ -96,6 +96,7 @@ public sealed partial class BucketAdviceSpecs : BucketNodes
     }
 
     [Fact]
+    [RaisesAlarm("another cluster writes here too")]
     public async Task Two_clusters_that_write_under_one_prefix_should_both_raise_an_alarm()
     {
         var nodes = await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => Node().StartAndWaitAsync()));

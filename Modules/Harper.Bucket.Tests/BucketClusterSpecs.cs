@@ -142,6 +142,7 @@ public sealed class BucketClusterSpecs : BucketNodes
 
     [Fact]
     [Slow]
+    [RaisesAlarm("is strict, so this node writes nothing of")]
     public async Task A_strict_table_should_go_only_to_a_bucket_of_its_place_and_only_to_a_node_there()
     {
         var inside = await Node(("REPLICATION_SHARD", "1")).StartAndWaitAsync();
@@ -268,6 +269,7 @@ public sealed class BucketClusterSpecs : BucketNodes
 
     [Fact]
     [Slow]
+    [RaisesAlarm("so it is written only after set_bucket")]
     public async Task What_a_node_does_not_share_should_be_undone_from_no_other_and_a_restricted_peer_should_get_no_passphrase()
     {
         var nodes = await StartAsync(2, ("REPLICATION_DATABASES", "[\"data\"]"));

@@ -108,6 +108,7 @@ public sealed class BucketNodeSpecs : BucketNodes
     }
 
     [Fact]
+    [RaisesAlarm("The bucket ... s behind")]
     public async Task A_bucket_that_is_gone_should_stop_no_write_and_get_a_base_after_a_gap()
     {
         var node = await StartAsync();

@@ -117,6 +117,7 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    [RaisesAlarm("which were refused and had to be acknowledged")]
     public async Task A_publish_that_is_acknowledged_and_dropped_should_be_counted_and_raise_an_alarm_for_an_hour()
     {
         broker.Clock.Move(TimeSpan.FromHours(1));
@@ -133,6 +134,7 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [RaisesAlarm("whose keys have no topic")]
     public async Task A_key_without_a_topic_should_raise_an_alarm_if_a_subscriber_misses_it(bool isRetained)
     {
         broker.Clock.Move(TimeSpan.FromHours(1));

@@ -57,6 +57,7 @@ public sealed class OnceSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<Brok
     }
 
     [Fact]
+    [RaisesAlarm("may be stored twice, or were dropped as repeats")]
     public async Task An_equal_publish_that_is_dropped_by_a_node_that_has_missed_the_release_should_raise_an_alarm()
     {
         using var writer = await ConnectAsync(pair.A.Address, Hello("doubted", expiry: 100));

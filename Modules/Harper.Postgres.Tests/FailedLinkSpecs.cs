@@ -17,6 +17,7 @@ public sealed class FailedLinkSpecs
     [Theory]
     [InlineData("wss", "drops one way")]
     [InlineData("ws", "refuses")]
+    [RaisesAlarm("The link from X to Y is down")]
     public async Task Every_kind_of_table_should_work_on_all_nodes_while_one_link_is_down(string scheme, string fault)
     {
         await using var nodes = new LinkedNodes<LocalNode>((address, _) => NewNode(scheme, address));

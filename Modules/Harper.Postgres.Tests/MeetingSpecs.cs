@@ -18,6 +18,7 @@ public sealed class MeetingSpecs : IAsyncLifetime
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
 
     [Fact]
+    [RaisesAlarm("Two clusters have declared")]
     public async Task Clusters_that_have_declared_one_name_should_not_be_joined_and_keep_their_rows_apart_if_they_meet_by_routes()
     {
         var (one, other) = (await StartAsync(), await StartAsync());

@@ -100,6 +100,7 @@ public sealed class RenamedAttributeSpecs : IDisposable
     }
 
     [Fact]
+    [RaisesAlarm("because the table no longer has", "has a renamed attribute")]
     public void An_attribute_by_which_rows_are_filtered_should_keep_its_name_or_raise_an_alarm()
     {
         var filter = RowFilter.Parse($$$"""{"edge": "edge", "gets": { "{{{TestDatabase.Dogs}}}": {"age": 1} }, "gives": { } }""");

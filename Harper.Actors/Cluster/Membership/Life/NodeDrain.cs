@@ -19,7 +19,7 @@ internal sealed class NodeDrain(LifeParts parts, Func<Task> markDrained)
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(5);
 
     private readonly long _began = Environment.TickCount64;
-    private long _movedAt = Environment.TickCount64;
+    private double _movedAt = parts.Clock.NowMs;
     private volatile string[] _awaited = [ClientsMove];
     private OwedLog[]? _logs;
     private OwedLog? _records;
@@ -28,7 +28,7 @@ internal sealed class NodeDrain(LifeParts parts, Func<Task> markDrained)
 
     public bool IsYoung => Environment.TickCount64 - _began < YoungMs;
 
-    public IEnumerable<string> Alarms => Environment.TickCount64 - Volatile.Read(ref _movedAt) < StalledMs ? []
+    public IEnumerable<string> Alarms => parts.Clock.NowMs - Volatile.Read(ref _movedAt) < StalledMs ? []
         : [$"This node is draining, and has waited for a minute: {string.Join("; ", _awaited)}. remove_node takes 'cancel' and 'force'."];
 
     /// <summary>Why a drain should not begin.</summary>
@@ -75,7 +75,7 @@ internal sealed class NodeDrain(LifeParts parts, Func<Task> markDrained)
     public async Task StepAsync(CancellationToken cancellation)
     {
         var awaited = await AdvanceAsync(cancellation).ConfigureAwait(false);
-        if (!awaited.SequenceEqual(_awaited)) Volatile.Write(ref _movedAt, Environment.TickCount64);
+        if (!awaited.SequenceEqual(_awaited)) Volatile.Write(ref _movedAt, parts.Clock.NowMs);
         _awaited = awaited;
     }
 
