@@ -48,7 +48,15 @@ public sealed class CsvHelperReader : ICsvReader
         badCells.Clear();
         var cells = parser.Record!;
         if (badCells.Count > 0) Restore(cells, badCells, layout.Quote, parser.RawRow);
-        return new CsvRow(cells, parser.RawRow, layout.WithQuotes ? QuotesOf(parser.RawRecord, cells, layout) : null);
+        if (!layout.WithQuotes) return new CsvRow(cells, parser.RawRow);
+        var raw = parser.RawRecord;
+        var ending = raw switch
+        {
+            [.., '\r'] or [.., '\r', '\n'] => RowEnding.CarriageReturn,
+            [.., '\n'] => RowEnding.LineFeed,
+            _ => RowEnding.EndOfFile,
+        };
+        return new CsvRow(cells, parser.RawRow, QuotesOf(raw, cells, layout)) { Ending = ending };
     }
 
     /// <summary>

@@ -135,21 +135,35 @@ public sealed class ExportedRecordSpecs(TransferNode shared) : IClassFixture<Tra
         Assert.All(made[1..], time => Assert.True(time.Year > 2024));
     }
 
-    [Fact]
-    public async Task Unquoted_empty_cells_should_not_turn_quoted_numbers_into_text()
+    [Theory]
+    [InlineData(@"\n", "", "'9'", "'1.50'", "any")]
+    [InlineData(@"\n", @"\n", "9", "'1.50'", "any")]
+    [InlineData(@"\n", @"\r\n", "9", "'1.50'", "text")]
+    [InlineData(@"\r\n", "", "9", "1.5", "text")]
+    public async Task Quoted_numbers_beside_empty_cells_should_be_numbers_unless_the_file_may_be_an_export(
+        string between, string last, string age, string price, string option)
     {
         var table = await NewTableAsync();
-        var data = "'id','age','zip','note'\\n'a','9','01067',\\n'b','77','10115',''\\n'c',,,'NULL'".Replace("'", "\\\"");
+        var data = $"'id','age','price','zip'{between}'a','9','1.50','01067'{between}'b',,,{last}".Replace("'", "\\\"");
         var job = await shared.JobAsync($$"""{"operation":"csv_data_load","table":"{{table}}","data":"{{data}}"}""");
-        var rows = await shared.DoAsync(Search(table, """["age","zip","note"]"""));
+        var rows = await shared.DoAsync(Search(table, """["age","price","zip"]"""));
         Assert.Equal(
-            """[{"age":9,"zip":"01067","note":null},{"age":77,"zip":"10115","note":""},{"age":null,"zip":null,"note":"NULL"}]""",
-            rows.ToJsonString());
-        Assert.Contains("'quotes': 'text'", (string?)job["message"], StringComparison.Ordinal);
+            $$"""[{'age':{{age}},'price':{{price}},'zip':'01067'},{'age':null,'price':null,'zip':null}]""",
+            rows.ToJsonString().Replace('"', '\''));
+        Assert.Contains($"'quotes': '{option}'", (string?)job["message"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_export_of_strings_and_nulls_should_load_unchanged()
+    {
+        var (from, to) = (await NewTableAsync(isDeclared: true), await NewTableAsync(isDeclared: true));
+        await shared.DoAsync($$"""{"operation":"insert","table":"{{from}}","records":[{"id":"1","v":null},{"id":"2","v":"10115"}]}""");
+        var (file, _) = await ExportAsync(Search(from, """["id","v"]"""), "csv");
+        await shared.JobAsync($$"""{"operation":"csv_file_load","table":"{{to}}","file_path":"{{file}}"}""");
+        await AssertSameAsync(from, to);
     }
 
     [Theory]
-    [InlineData("""[{"id":"a","v":"10115"},{"id":"b","v":null}]""", """["id","v"]""", "'quotes': 'text'", """ "quotes":"text" """)]
     [InlineData("""[{"id":1,"v":"[1]"}]""", """["id","v"]""", "'types': {\"v\": \"String\"}", """ "types":{"v":"String"}""")]
     [InlineData("""[{"id":"1","v":"10115"}]""", """["id","v"]""", "'quotes': 'text'", """ "quotes":"text" """)]
     [InlineData("""[{"id":1," w":2}]""", """["*"]""", "'columns': {\"w\": \" w\"}", """ "columns":{"w":" w"}""")]

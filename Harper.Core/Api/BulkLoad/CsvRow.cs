@@ -11,6 +11,9 @@ public readonly record struct CsvRow(string[] Cells, int LastLine = 0, bool[]? Q
     /// <summary>Whether the row has no values. Spreadsheets leave rows of separators below a table, and DOS programs write an end-of-file character.</summary>
     public bool IsBlank => Array.TrueForAll(Cells, cell => string.IsNullOrWhiteSpace(cell) || cell == "\u001A");
 
+    /// <summary>Known only together with <see cref="Quoted"/>.</summary>
+    internal RowEnding Ending { get; init; }
+
     private static int LineEnds(string cell)
     {
         var count = 0;
@@ -19,6 +22,8 @@ public readonly record struct CsvRow(string[] Cells, int LastLine = 0, bool[]? Q
         return count;
     }
 }
+
+internal enum RowEnding { EndOfFile, LineFeed, CarriageReturn }
 
 /// <summary>A line that cannot be loaded, and why.</summary>
 public readonly record struct RefusedLine(int Line, string Problem);

@@ -15,6 +15,7 @@ public sealed class CsvSurvey
     private readonly CsvLayout _layout;
     private readonly LoadOptions _options;
     private readonly ColumnEvidence[] _evidence;
+    private readonly ExportResemblance _resemblance;
     private bool _hasBareText, _hasBare, _hasBareValue, _hasFormattedKeys;
     private long _short;
     private int _firstShort;
@@ -24,11 +25,13 @@ public sealed class CsvSurvey
     public CsvSurvey(CsvReading first, CsvLayout layout, LoadOptions options)
     {
         (_first, _layout, _options) = (first, layout, options);
+        _resemblance = new ExportResemblance(layout, first.Rules.Length);
         _evidence = [.. first.Columns.All.Select((column, i) => new ColumnEvidence(column, options) { Keys = i == first.KeyIndex ? new() : null })];
     }
 
     public void Add(in CsvRow row)
     {
+        if (!_hasBareValue) _resemblance.Add(row);
         // The second row of a header is refused, so its names say nothing about the types.
         if (row.IsBlank || (_first.Columns.SecondLine is > 0 and var second && row.Line == second)) return;
         // The last row waits, because a row of totals says nothing about the types of the columns.
@@ -56,21 +59,28 @@ public sealed class CsvSurvey
         var (points, commas) = (numeric.Any(column => column.HasPoints), numeric.Any(column => column.HasCommas));
         bool? fileHasCommas = points == commas ? null : commas;
         var textNulls = _options.Nulls ?? NullsOfTexts();
+        List<string> keptAsText = [];
         ImmutableArray<CellRules> rules = [.. _evidence.Select((column, i) =>
         {
             var spelled = column.Rules(_first.Rules[i] with { QuotedIsText = quotedIsText }, _layout, fileHasCommas);
             var values = again.Where(row => Counts(row, i)).Select(row => (row.Cells[i], row));
             if (!showsTypes) return Inferred(spelled);
-            if (quotesAllValues && Inferred(spelled with { QuotedIsText = false }) is { Kind: ColumnKind.Float or ColumnKind.Boolean } typed)
-                return typed;
-            return column.AsInTable(spelled, textNulls) ?? spelled;
+            var asText = column.AsInTable(spelled, textNulls) ?? spelled;
+            if (!quotesAllValues || Inferred(spelled with { QuotedIsText = false }) is not { Kind: ColumnKind.Float or ColumnKind.Boolean } typed)
+                return asText;
+            if (_resemblance.AllowsConversion(i)) return typed;
+            if (_resemblance.HasValues(i)) keptAsText.Add(column.Column.Name!);
+            return asText;
 
             CellRules Inferred(CellRules from) => column.AsInTable(from, textNulls) ?? column.Typed(from, textNulls, values);
         })];
         if (_hasFormattedKeys) RefuseDuplicateKeys(rules[_first.KeyIndex], again);
         var notes = ImmutableArray.CreateBuilder<string>();
         for (var i = 0; i < _evidence.Length; i++) notes.AddRange(_evidence[i].Notes(rules[i]));
-        if (quotesAllValues && rules.Any(rule => rule.Kind is ColumnKind.Float or ColumnKind.Boolean))
+        if (keptAsText.Count > 0)
+            notes.Add($"The quoted values of {CsvColumns.Listed([.. keptAsText])} stayed text, because the file may be an export of strings: "
+                + "say 'quotes': 'any' if they are numbers or booleans");
+        if (quotesAllValues && rules.Any(rule => rule is { Kind: ColumnKind.Float or ColumnKind.Boolean, QuotedIsText: false }))
             notes.Add("Every value stands in quotes, and those that look like numbers were read as numbers: say 'quotes': 'text' to keep them as they are");
         if (_options is { IsOfSheet: true, QuotedIsText: false })
             notes.Add("Texts that look like numbers, such as 1.10 or (12), were read as numbers where their column has no other values: 'quotes' chooses that");

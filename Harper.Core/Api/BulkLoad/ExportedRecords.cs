@@ -26,7 +26,7 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
     private readonly OrderedDictionary<string, ExportedColumn> _columns = [];
     private readonly ArrayBufferWriter<byte> _plain = new();
     private long _records, _tooLong, _content;
-    private bool _hasBareCells, _hasNulls;
+    private bool _hasBareCells;
 
     public bool IsCsv { get; } = isCsv;
 
@@ -80,8 +80,8 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
         if (_columns.Keys.FirstOrDefault(name => name != CsvColumns.Clean(name)) is { } spaced)
             yield return $"A load takes the spaces from around the name '{spaced}',"
                 + $" unless it is told 'columns': {{\"{CsvColumns.Clean(spaced)}\": \"{spaced}\"}}";
-        var hasEmptyCells = _hasNulls || _columns.Values.Any(column => column.Present < _records);
-        if (!_hasBareCells && _columns.Values.Any(column => column.NeedsQuotes && !(hasEmptyCells && column.IsTyped)))
+        var hasAbsent = _columns.Values.Any(column => column.Present < _records);
+        if (!_hasBareCells && !hasAbsent && _columns.Values.Any(column => column.NeedsQuotes))
             yield return "Every value stands in quotes, so a load may take texts for numbers, booleans or null, unless it is told 'quotes': 'text'";
         if (Counted(column => _records - column.Present, "absent value") is { } absent)
             yield return $"{absent} that a load reads as null, since CSV writes both as an empty cell. With 'skip_empty': true it reads both as absent";
@@ -117,7 +117,6 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
         if (json.TokenType == JsonTokenType.String) column.AddText(json.GetString()!);
         else if (json.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject or JsonTokenType.EndArray or JsonTokenType.EndObject)
             column.HasContainers = true;
-        else if (json.TokenType == JsonTokenType.Null) _hasNulls = true;
         else _hasBareCells = true;
     }
 
@@ -150,7 +149,7 @@ internal sealed class ExportedRecords(bool isCsv, TableDefinition? table, Func<s
                 break;
             default:
                 column.Unwritable++;
-                _hasNulls |= isCell;
+                _hasBareCells |= isCell;
                 break;
         }
         JsonRecordWriter.WriteValue(value, output);

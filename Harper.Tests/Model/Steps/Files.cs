@@ -69,9 +69,7 @@ internal sealed partial record Export(char Node, Table Table, string Format) : S
 
         // The model does not follow the copy, to which another node may have written unseen.
         if (!world.Expected.IsWhole) world.Expected.Crossed.UnionWith(expected.Keys.Select(key => (copy.Name, key)));
-        var load = new { operation = "csv_file_load", table = copy.Name, file_path = file };
-        var needsQuotes = !Table.IsDeclared && job.Member("message").ToString().Contains("'quotes'", StringComparison.Ordinal);
-        await node.JobAsync(needsQuotes ? new { load.operation, load.table, load.file_path, quotes = "text" } : (object)load);
+        await node.JobAsync(new { operation = "csv_file_load", table = copy.Name, file_path = file });
         var (before, after) = (await road.SearchAsync(new Query(Table)), await road.SearchAsync(new Query(copy)));
         if (World.Compare(road, expected, after.EnumerateArray()) is { } difference) throw new Difference(Law.ExportsLoadAsTheyWere, difference);
         foreach (var (key, record) in expected) await world.CompareBlobAsync(Law.ExportsLoadAsTheyWere, Node, copy, key, record);
