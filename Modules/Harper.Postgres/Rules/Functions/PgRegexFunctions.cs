@@ -45,13 +45,13 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
     }
 
     private static string? FirstGroup(IEnumerable<RegexMatch> matches) =>
-        matches.FirstOrDefault() is { } match ? match.Text(Math.Min(match.GroupCount, 1)) : null;
+        matches.FirstOrDefault() is { } match ? match.Text(match.Groups.FirstOrDefault()) : null;
 
     /// <summary>Nested groups can each repeat the whole text, so their memory is reserved first.</summary>
     private static string?[] GroupsOf(RegexMatch match, SqlRun run)
     {
-        if (match.GroupCount == 0) return [match.Text(0)];
-        var numbers = Enumerable.Range(1, match.GroupCount);
+        if (match.Groups is []) return [match.Text(0)];
+        var numbers = match.Groups;
         var length = numbers.Sum(number => match.Group(number) is { } group ? group.End - group.Start : 0L);
         run.Make(sizeof(char) * Math.Max(0, length - (match.End - match.Start)));
         return [.. numbers.Select(match.Text)];
@@ -104,7 +104,7 @@ internal sealed partial class PgRegexFunctions(bool isAscii)
     {
         var group = Parameter(a, flagsIndex + 1, "subexpr", 0);
         var match = Matches(a, NotGlobal(a.Text(flagsIndex)), Parameter(a, 2, "start", 1)).ElementAtOrDefault(Parameter(a, 3, "n", 1) - 1);
-        return match?.Group(match.GroupCount == 0 && group == 1 ? 0 : group);
+        return match?.Group(match.Groups is [] && group == 1 ? 0 : group);
     }
 
     private int Position(PgArguments a)

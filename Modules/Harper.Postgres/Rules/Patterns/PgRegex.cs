@@ -5,14 +5,15 @@ internal sealed class PgRegex
 {
     private readonly RegexNode _root;
     private readonly RegexPrefix _prefix;
-    private readonly int _groups;
-    private readonly bool _isAscii, _hasReferences;
+    private readonly int[] _groups;
+    private readonly bool _isAscii, _hasReferences, _isInterpreted, _takesFirstMatch;
 
     /// <param name="isAscii">Only ASCII characters are letters or spaces, as in the collation C.</param>
     public PgRegex(string pattern, string flags, bool isAscii)
     {
-        (_root, _groups, _hasReferences) = RegexParser.Parse(pattern, default(RegexFlags).With(flags), isAscii);
+        (_root, _groups, _hasReferences, _isInterpreted) = RegexParser.Parse(pattern, default(RegexFlags).With(flags), isAscii);
         (_prefix, _isAscii) = (new RegexPrefix(_root), isAscii);
+        _takesFirstMatch = _isInterpreted && !_root.IsMixed && !pattern.Contains('|', StringComparison.Ordinal);
     }
 
     public bool IsMatch(string text, SqlRun run) => Find(new RegexMatcher(text, _isAscii, run), 0, acceptsAny: true) is not null;
@@ -22,7 +23,7 @@ internal sealed class PgRegex
         var matcher = new RegexMatcher(text, _isAscii, run);
         while (Find(matcher, start, acceptsAny: false) is var (from, end, captures))
         {
-            yield return new RegexMatch(matcher, _root, _groups, new RegexCapture(0, from, end, captures));
+            yield return new RegexMatch(matcher, _isInterpreted || _root.Backtracks ? null : _root, _groups, new RegexCapture(0, from, end, captures));
             start = end > from ? end : After(text, end);
         }
     }
@@ -32,6 +33,7 @@ internal sealed class PgRegex
 
     private (int Start, int End, RegexCapture? Captures)? Find(RegexMatcher matcher, int start, bool acceptsAny)
     {
+        if (_isInterpreted) return Interpret(matcher, start, acceptsAny || _takesFirstMatch);
         var (text, backtracker) = (matcher.Text, _root.Backtracks ? new RegexBacktracker(matcher) : null);
         var origin = start;
         if (_prefix.IsAnchoredOnlyAtEnd && start <= text.Length)
@@ -49,6 +51,14 @@ internal sealed class PgRegex
             if (backtracker.Match(_root, start, acceptsAny) is var (end, captures)) return (start, end, captures);
         }
 
+        return null;
+    }
+
+    private (int Start, int End, RegexCapture? Captures)? Interpret(RegexMatcher matcher, int start, bool acceptsAny)
+    {
+        var interpreter = new RegexInterpreter(matcher, start);
+        for (; (start = _prefix.Next(matcher.Text, start)) >= 0; start = After(matcher.Text, start))
+            if (interpreter.Match(_root, start, acceptsAny) is var (end, captures)) return (start, end, captures);
         return null;
     }
 
@@ -72,18 +82,20 @@ internal sealed class PgRegex
 }
 
 /// <summary>One match of a <see cref="PgRegex"/>. Its groups are found on first use.</summary>
-internal sealed class RegexMatch(RegexMatcher matcher, RegexNode root, int groups, RegexCapture whole)
+/// <param name="root">Null if the match has its captures already.</param>
+internal sealed class RegexMatch(RegexMatcher matcher, RegexNode? root, int[] groups, RegexCapture whole)
 {
     public int Start => whole.Start;
 
     public int End => whole.End;
 
-    public int GroupCount => groups;
+    /// <summary>The numbers of the groups, in ascending order.</summary>
+    public int[] Groups => groups;
 
-    private RegexCapture Captures => field ??= root.Backtracks ? whole : new RegexCaptures(matcher).Of(root, Start, End, whole)!;
+    private RegexCapture Captures => field ??= root is null ? whole : new RegexCaptures(matcher).Of(root, Start, End, whole)!;
 
     /// <summary>Group 0 is the whole match. Returns null for a group that took no part in it.</summary>
-    public RegexCapture? Group(int number) => number == 0 ? whole : Captures.Find(number);
+    public RegexCapture? Group(int number) => number == 0 ? whole : Captures.Find(number, matcher);
 
     public string? Text(int number) => Group(number) is { } group ? matcher.Text[group.Start..group.End] : null;
 }

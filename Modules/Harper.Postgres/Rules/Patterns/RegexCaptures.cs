@@ -13,11 +13,21 @@ internal sealed class RegexCapture(int number, int start, int end, RegexCapture?
 
     public int End => end;
 
-    public RegexCapture? Find(int group)
+    /// <summary>Hides the latest capture of a group, by a link with the negated number.</summary>
+    public static RegexCapture WithoutLatest(int group, RegexCapture? captures) => new(-group, 0, 0, captures);
+
+    /// <param name="matcher">Is charged for the search.</param>
+    public RegexCapture? Find(int group, RegexMatcher? matcher = null)
     {
-        var capture = this;
-        while (capture is not null && capture._number != group) capture = capture._earlier;
-        return capture;
+        var hidden = 0;
+        for (var capture = this; capture is not null; capture = capture._earlier)
+        {
+            matcher?.Spend(1);
+            if (capture._number == group && hidden-- == 0) return capture;
+            if (capture._number == -group) hidden++;
+        }
+
+        return null;
     }
 }
 

@@ -3,6 +3,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>The option letters of a regular expression. A later letter overrides an earlier one.</summary>
 internal readonly record struct RegexFlags(bool IgnoresCase, bool DotStopsAtNewline, bool AnchorsMatchLines, bool IsExpanded, bool IsLiteral)
 {
+    public bool CapturesOnlyNamed { get; init; }
+
     public RegexFlags With(string letters) => letters.Aggregate(this, (flags, letter) => letter switch
     {
         'i' or 'c' => flags with { IgnoresCase = letter == 'i' },

@@ -5,7 +5,7 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Whether a part of a pattern takes its longest or its shortest match. A part without quantifiers has no choice.</summary>
 internal enum Greediness { None, Greedy, NonGreedy }
 
-internal enum AnchorKind { TextStart, TextEnd, LineStart, LineEnd, WordStart, WordEnd, WordBoundary, NoWordBoundary }
+internal enum AnchorKind { TextStart, TextEnd, LineStart, LineEnd, WordStart, WordEnd, WordBoundary, NoWordBoundary, SearchStart }
 
 /// <summary>A part of a parsed regular expression. It caches its automata, so one thread at a time may use it.</summary>
 internal abstract class RegexNode
@@ -141,6 +141,9 @@ internal abstract class RegexNode
         public RegexNode Body { get; }
 
         public int Number { get; }
+
+        /// <summary>The group whose latest capture a balancing group removes.</summary>
+        public int? Balanced { get; init; }
     }
 
     public sealed class Repetition : RegexNode

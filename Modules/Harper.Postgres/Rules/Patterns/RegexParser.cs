@@ -7,13 +7,14 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed class RegexParser
 {
     private const string OpenParenthesis = "parentheses () not balanced", BadQuantifier = "quantifier operand invalid";
+    private const string BadName = "invalid group name";
 
     private static readonly (string Token, AnchorKind Kind)[] Anchors =
     [
         (@"\A", AnchorKind.TextStart), (@"\Z", AnchorKind.TextEnd), (@"\z", AnchorKind.TextEnd),
         (@"\m", AnchorKind.WordStart), ("[[:<:]]", AnchorKind.WordStart),
         (@"\M", AnchorKind.WordEnd), ("[[:>:]]", AnchorKind.WordEnd),
-        (@"\y", AnchorKind.WordBoundary), (@"\Y", AnchorKind.NoWordBoundary),
+        (@"\y", AnchorKind.WordBoundary), (@"\Y", AnchorKind.NoWordBoundary), (@"\G", AnchorKind.SearchStart),
     ];
 
     private readonly RegexReader _reader;
@@ -21,25 +22,47 @@ internal sealed class RegexParser
     private readonly List<string> _names = [];
 
     /// <summary>Set for a pattern whose groups PostgreSQL cannot number. Lookarounds then capture, and named groups come last.</summary>
-    private readonly int? _firstNamedGroup;
+    private readonly Dictionary<string, int>? _numbers;
 
     private int _groups, _groupsInLookarounds, _lookaroundDepth, _atomicDepth;
-    private bool _needsRenumbering, _hasReferences, _hasInlineOptions;
+    private bool _needsRenumbering, _needsInterpreter, _hasReferences, _hasInlineOptions;
 
-    private RegexParser(RegexReader reader, int? firstNamedGroup) => (_reader, _firstNamedGroup) = (reader, firstNamedGroup);
+    private RegexParser(RegexReader reader, Dictionary<string, int>? numbers) => (_reader, _numbers) = (reader, numbers);
 
-    private bool Captures => _lookaroundDepth == 0 || _firstNamedGroup is not null;
+    private bool Captures => _lookaroundDepth == 0 || _numbers is not null;
 
-    public static (RegexNode Root, int Groups, bool HasStandardReferences) Parse(string pattern, RegexFlags flags, bool isAscii)
+    public static (RegexNode Root, int[] Groups, bool HasStandardReferences, bool IsInterpreted) Parse(
+        string pattern, RegexFlags flags, bool isAscii)
     {
-        var parser = new RegexParser(new RegexReader(pattern, flags, isAscii), firstNamedGroup: null);
+        var parser = new RegexParser(new RegexReader(pattern, flags, isAscii), numbers: null);
         var root = parser.Pattern();
-        if (!parser._needsRenumbering) return (root, parser._groups, parser._hasReferences && root.Backtracks);
-        parser = new RegexParser(new RegexReader(pattern, flags, isAscii), parser._groups + parser._groupsInLookarounds + 1);
-        return (parser.Pattern(), parser._groups + parser._names.Count, false);
+        if (!parser._needsRenumbering && !parser._needsInterpreter)
+            return (root, [.. Enumerable.Range(1, parser._groups)], parser._hasReferences && root.Backtracks, false);
+        var numbers = parser.NumberGroups();
+        parser = new RegexParser(new RegexReader(pattern, flags, isAscii), numbers);
+        root = parser.Pattern();
+        return (root, [.. numbers.Values.Distinct().Order()], false, parser._needsInterpreter || parser._hasReferences);
     }
 
+    private static bool IsName(string text) => text.Length > 0 && text.All(letter => CharacterClasses.IsWord(letter));
+
     private static Repetition AnyText() => new(new Character(CharacterSet.Any), 0, Unbounded, default);
+
+    /// <summary>Maps the names and numbers of all groups to their numbers. A name gets the first number that is free.</summary>
+    private Dictionary<string, int> NumberGroups()
+    {
+        var numbers = Enumerable.Range(1, _groups + _groupsInLookarounds).ToDictionary(number => $"{number}");
+        foreach (var name in _names.Where(name => char.IsAsciiDigit(name[0])))
+            numbers[name] = name[0] != '0' && int.TryParse(name, out var number) ? number : throw Invalid(BadName);
+        var free = 1;
+        foreach (var name in _names.Where(name => !char.IsAsciiDigit(name[0])))
+        {
+            while (!numbers.TryAdd($"{free}", free)) free++;
+            numbers[name] = free;
+        }
+
+        return numbers;
+    }
 
     private RegexNode Pattern()
     {
@@ -124,7 +147,7 @@ internal sealed class RegexParser
         var greediness = _reader.Take("?") ? Greediness.NonGreedy : Greediness.Greedy;
         if (isExact) greediness = Greediness.None;
         if (max == 0) return new Sequence([]);
-        if (atom is BackReference reference && !isParenthesized) return reference.Repeated(min, max, greediness);
+        if (atom is BackReference reference && !isParenthesized && _numbers is null) return reference.Repeated(min, max, greediness);
 
         // PostgreSQL ignores {1,1} on a group of fixed length at the end of a branch.
         _reader.SkipLayout();
@@ -162,31 +185,36 @@ internal sealed class RegexParser
         var byLine = _reader.Flags.AnchorsMatchLines;
         if (_reader.Take("^")) return new Anchor(byLine ? AnchorKind.LineStart : AnchorKind.TextStart);
         if (_reader.Take("$")) return new Anchor(byLine ? AnchorKind.LineEnd : AnchorKind.TextEnd);
+        _needsInterpreter |= _reader.Rest is ['\\', 'G', ..];
         foreach (var (token, kind) in Anchors)
             if (_reader.Take(token)) return new Anchor(kind);
         if (_reader.Take(@"\k<")) return Reference(NumberOf(_reader.Until(">")));
         if (_reader.Take(@"\k'")) return Reference(NumberOf(_reader.Until("'")));
+        foreach (var (name, group) in _reader.Rest is ['\\', '<' or '\'', ..] ? _numbers ?? [] : [])
+            if (_reader.Take($@"\<{name}>") || _reader.Take($@"\'{name}'")) return Reference(group);
         if (_reader.Rest is ['\\', >= '1' and <= '9', ..])
         {
             // Several digits are an octal escape unless there are that many groups.
             var start = _reader.Position++;
-            if (_reader.Number() is { } number && number <= Math.Max(9, _groups)) return Reference(number);
+            if (_reader.Number() is { } number && (number <= Math.Max(9, _groups) || _numbers?.ContainsValue(number) == true))
+                return Reference(_numbers is null ? number : NumberOf($"{number}"));
             _reader.Position = start;
         }
 
         return new Character(_reader.Set());
     }
 
+    /// <summary>Returns -1 until the groups are numbered.</summary>
     private int NumberOf(string name)
     {
-        if (int.TryParse(name, out var number)) return number;
-        return _names.Contains(name) && _firstNamedGroup is { } first ? first + _names.IndexOf(name) : -1;
+        _needsRenumbering = true;
+        if (_numbers is null) return -1;
+        return _numbers.TryGetValue(name.TrimStart('0'), out var number) ? number : throw Invalid("invalid backreference number");
     }
 
     private BackReference Reference(int number)
     {
         var group = _closedGroups.GetValueOrDefault(number);
-        if (group is null && _firstNamedGroup is not null) throw Invalid("invalid backreference number");
         _hasReferences = true;
         _needsRenumbering |= group is null || _lookaroundDepth > 0;
         var superset = group is null || _hasInlineOptions || _names.Count > 0 ? AnyText() : group;
@@ -205,6 +233,7 @@ internal sealed class RegexParser
         if (_reader.Take("?>")) return new Atomic(BodyWithin(ref _atomicDepth));
         if (_reader.Take("?(")) return Conditional();
         if (_reader.Take("?")) return InlineOptions();
+        if (_reader.Flags.CapturesOnlyNamed) return Body();
         if (Captures) return Capturing(++_groups);
         _groupsInLookarounds++;
         return Body();
@@ -230,25 +259,39 @@ internal sealed class RegexParser
 
     private Group Capturing(int number) => new(_closedGroups[number] = Body(), number);
 
-    private Group Named(string name)
+    /// <summary>Parses a named group, or a balancing group with <c>name-other</c> or <c>-other</c>.</summary>
+    private Group Named(string names)
     {
-        if (name is [] or [>= '0' and <= '9', ..] || !name.All(letter => CharacterClasses.IsWord(letter))) throw Invalid("invalid group name");
-        if (!_names.Contains(name)) _names.Add(name);
-        _needsRenumbering = true;
-        return Capturing(NumberOf(name));
+        var (name, other) = names.Split('-') is [var first, var second] ? (first, second) : (names, null);
+        var isUnnamed = name is "" && other is not null;
+        if (!isUnnamed && !_names.Contains(name)) _names.Add(IsName(name) ? name : throw Invalid(BadName));
+        if (other is null) return Capturing(NumberOf(name));
+        _needsInterpreter = true;
+        return new Group(Body(), isUnnamed ? -1 : NumberOf(name)) { Balanced = NumberOf(other) };
     }
 
     /// <summary>Parses <c>(?(condition)yes|no)</c>. A reference that is repeated zero times tests whether its group has matched.</summary>
     private Alternation Conditional()
     {
         CheckStack();
-        var condition = _reader.Rest is ['?', ..] ? Parenthesized() : Reference(NumberOf(_reader.Until(")"))).Repeated(0, 0, default);
+        var condition = _reader.Rest is ['?', ..] ? Parenthesized() : GroupTestOrBody();
         var yes = Guarded(Branch(), isNegated: false);
         var no = Guarded(_reader.Take("|") ? Branch() : new Sequence([]), isNegated: true);
         return _reader.Take(")") ? new Alternation([yes, no], _atomicDepth > 0) : throw Invalid(OpenParenthesis);
 
         Concatenation Guarded(RegexNode branch, bool isNegated) =>
             new(new Lookaround(condition, isBehind: false, isNegated), branch, _atomicDepth > 0);
+    }
+
+    private RegexNode GroupTestOrBody()
+    {
+        var start = _reader.Position;
+        var name = _reader.Until(")");
+        if (IsName(name) && (char.IsAsciiDigit(name[0]) || _numbers?.ContainsKey(name) != false))
+            return Reference(NumberOf(name)).Repeated(0, 0, default);
+        _reader.Position = start;
+        _needsInterpreter = true;
+        return Body();
     }
 
     /// <summary>Parses <c>(?i-s)</c> and <c>(?i:…)</c>.</summary>
@@ -259,14 +302,15 @@ internal sealed class RegexParser
         _hasInlineOptions = true;
         for (; _reader.Rest is [not (')' or ':') and var letter, ..]; _reader.Position++)
         {
-            isOn &= letter != '-';
-            _reader.Flags = letter switch
+            if (letter is '+' or '-') isOn = letter == '+';
+            _reader.Flags = char.ToLowerInvariant(letter) switch
             {
                 'i' => _reader.Flags with { IgnoresCase = isOn },
                 'm' => _reader.Flags with { AnchorsMatchLines = isOn },
                 's' => _reader.Flags with { DotStopsAtNewline = !isOn },
                 'x' => _reader.Flags with { IsExpanded = isOn },
-                '-' => _reader.Flags,
+                'n' => _reader.Flags with { CapturesOnlyNamed = isOn },
+                '+' or '-' => _reader.Flags,
                 _ => throw Invalid("invalid embedded option"),
             };
         }
