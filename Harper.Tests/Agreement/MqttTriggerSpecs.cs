@@ -38,15 +38,19 @@ public sealed class MqttTriggerSpecs
         Assert.Equal("1|1; 3|5", await sql.RowsAsync("TABLE meter ORDER BY id"));
     }
 
-    [Fact]
-    public async Task A_slow_function_in_a_check_should_not_reorder_the_retained_messages_of_a_client()
+    [Theory]
+    [InlineData(
+        "CREATE FUNCTION count_to(n int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN FOR i IN 1..n LOOP END LOOP; RETURN n; END';",
+        "count_to(n) > 0")]
+    [InlineData("", "repeat('a', 20 * n) ~ '^a+$'")]
+    public async Task A_slow_function_in_a_check_should_not_reorder_the_retained_messages_of_a_client(string function, string check)
     {
         await using var node = new LocalNode(Loopback.TakePrefix() + ".1", ("POSTGRES_PORT", "5432"), ("MQTT_NETWORK_PORT", "1883"));
         await node.StartAndWaitAsync();
         using var sql = await PgProbe.LogInAsync(node.Address);
-        Assert.EndsWith("CREATE TABLE; ready I", await sql.AskAsync("""
-            CREATE FUNCTION count_to(n int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN FOR i IN 1..n LOOP END LOOP; RETURN n; END';
-            CREATE TABLE gauge (id int PRIMARY KEY, n int CHECK (count_to(n) > 0)) WITH (export = true, consistency = eventual)
+        Assert.EndsWith("CREATE TABLE; ready I", await sql.AskAsync($"""
+            {function}
+            CREATE TABLE gauge (id int PRIMARY KEY, n int CHECK ({check})) WITH (export = true, consistency = eventual)
             """));
         using var device = await MqttProbe.ConnectAsync(node.Address);
         int[] readings = [30_000, 1];

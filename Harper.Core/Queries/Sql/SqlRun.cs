@@ -48,9 +48,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     /// <summary>The results of volatile calls for the row that is being evaluated, if any could be needed twice.</summary>
     public Nesting.VolatileResults? VolatileResults { get; set; }
 
-    public long RowBytesLimit { get; set => field = Math.Min(value, MaxRowBytes); } = MaxRowBytes;
-
     public long Held => _held;
+
+    public long ComputedRowBytes => _made;
 
     public Planning.TableSizes Sizes => field ??= new Planning.TableSizes(this);
 
@@ -67,8 +67,7 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     /// <summary>Counts memory for values that are computed for the current row.</summary>
     public void Make(long bytes)
     {
-        if ((_made += bytes) > RowBytesLimit)
-            throw new OperationError(413, $"The statement computes more than {RowBytesLimit >> 20} MiB of values for one row: select less");
+        if ((_made += bytes) > MaxRowBytes) throw new OperationError(413, $"The statement computes more than {MaxRowBytes >> 20} MiB of values for one row: select less");
         host.Memory.Need(_held + _made);
     }
 

@@ -24,6 +24,8 @@ internal sealed class ConstraintJudge(RowSpace rows)
 
     public ShapeCache Shapes => field ??= KnownShapes.GetValue(rows.Schema, static _ => new());
 
+    private IExpressions OfWrittenRows => rows.BudgetedExpressions ?? rows.Expressions;
+
     /// <summary>Collects the locks that the checks depend on, if the caller takes any.</summary>
     public RequiredLocks? Locks { get; set; }
 
@@ -52,7 +54,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
     {
         RecordBuilder? values = null;
         foreach (var column in table.Columns)
-            if (column.Generated is { Text: var text }) (values ??= new(Shapes)).Set(column.Name, rows.Expressions.Compute(table, text, column.Type, row).Span);
+            if (column.Generated is { Text: var text }) (values ??= new(Shapes)).Set(column.Name, OfWrittenRows.Compute(table, text, column.Type, row).Span);
         return values?.Build() ?? EncodedRecord.Empty;
     }
 
@@ -69,7 +71,10 @@ internal sealed class ConstraintJudge(RowSpace rows)
 
         if (!table.Checks.IsEmpty) CheckConditions(table, row, isWhole);
         foreach (var index in table.Indexes)
-            if (RoutinePrecheck.Covers(index) && (isWhole || index.Reads.All(Has))) RoutinePrecheck.OfIndex(rows.Expressions, table, index, row);
+        {
+            var isLimited = index.Routines is not null || (RoutinePrecheck.Covers(index) && rows.BudgetedExpressions is not null);
+            if (isLimited && (isWhole || index.Reads.All(Has))) RoutinePrecheck.OfIndex(OfWrittenRows, table, index, row);
+        }
 
         bool Has(string column) => row.Shape.IndexOf(column) >= 0;
     }
@@ -78,7 +83,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
     {
         // A stage gathers the rows that a table has already, for which NOT VALID is meant.
         var failed = table.Checks.Where(check => (check.IsValid || table.StagedAs is null) && (isWhole || check.Condition.Columns.All(Has)))
-            .Where(check => rows.Expressions.Holds(table, check.Condition, row) == false);
+            .Where(check => OfWrittenRows.Holds(table, check.Condition, row) == false);
         if (failed.MinBy(check => check.Domain is null ? check.Name : "", StringComparer.Ordinal) is { } first) throw Breaches.Check(table, first, row);
 
         bool Has(string column) => row.Shape.IndexOf(column) >= 0;

@@ -22,6 +22,9 @@ internal interface IExpressions
     /// <param name="next">Gives the next value of the sequence with this name; null: the expression may draw none.</param>
     /// <exception cref="Operations.OperationError">The expression fails for this row, as by a division by zero.</exception>
     ReadOnlyMemory<byte> Compute(TableDeclaration table, string expression, ColumnType? type, in EncodedRecord row, Func<string, long>? next = null);
+
+    /// <summary>The same expressions, which fail once all their values together have cost about this much work.</summary>
+    IExpressions WithBudget(int seconds) => this;
 }
 
 /// <summary>Stands in where the program lacks the dialect, so that no row is taken without being judged.</summary>

@@ -14,6 +14,9 @@ internal static class RoutinePrecheck
     /// <summary>The SQLSTATE of an exceeded limit, a timeout and a cancellation.</summary>
     public const string Canceled = "57014";
 
+    /// <summary>The budget of one statement or request.</summary>
+    public const int WriteSeconds = 2;
+
     public static bool CallsRoutine(DeclaredExpression? expression) => RoutineReferences.IdsIn(expression?.Text).Any();
 
     public static bool Covers(IndexDeclaration index) =>

@@ -137,7 +137,7 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
     /// <summary>A commit may wait before it reaches the writer: for the replicas of a shard, for the leader, or for functions in checks and indexes.</summary>
     private static bool MayBeOvertaken(DatabaseCatalog catalog, TableDefinition table, bool writesRows) =>
         !catalog.Policy.Allows(TableFeature.OverlappingCommits)
-        || (writesRows && (!table.Allows(TableFeature.OfflineWrite) || catalog.Schema.HasRoutines));
+        || (writesRows && (!table.Allows(TableFeature.OfflineWrite) || Writing.RoutinePrecheckPolicy.MayDelay(catalog.Schema)));
 
     private Batch Open => _open ??= new Batch(broker.Data.Open(caller));
 

@@ -110,7 +110,7 @@ internal sealed class DeclaredRecords
         var names = _plan.Inserted!.Select(column => column.Name);
         var shape = _constraints.Judge.Shapes.Intern([.. hasHiddenKey ? names.Prepend(_table.PrimaryKey) : names]);
         var needed = _declared.Columns.Where(column => column.HasDefault || column.IsRequired || column.Name == _table.PrimaryKey);
-        var hasNoExpressions = _declared is { Checks: [], HasGenerated: false } && _declared.Indexes.All(index => index.Routines is null);
+        var hasNoExpressions = _declared is { Checks: [], HasGenerated: false } && !_declared.Indexes.Any(RoutinePrecheck.Covers);
         return (shape, hasNoExpressions && needed.All(column => shape.IndexOf(column.Name) >= 0));
     }
 

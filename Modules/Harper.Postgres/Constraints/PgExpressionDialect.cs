@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Harper.Core.Commit;
 using Harper.Core.Constraints;
@@ -78,17 +77,34 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
     /// <summary>Every write asks for expressions, but most tables have none.</summary>
     private sealed class LazyExpressions(DatabaseName database, DatabaseSchema schema, double now, ISqlHost? statement) : IExpressions
     {
-        private RowExpressions Opened => field ??= Create();
+        public RowHost Host => field ??= new(CatalogOf(database, schema), CallBudget.OfValue(), statement);
+
+        private RowExpressions Opened =>
+            field ??= new(Host, SettingsIn(database, OfNode), DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now)), Host.Begin);
 
         public ReadOnlyMemory<byte> Compute(
             TableDeclaration table, string expression, ColumnType? type, in EncodedRecord row, Func<string, long>? next = null) =>
             Opened.Compute(table, expression, type, row, next);
 
-        private RowExpressions Create()
+        public IExpressions WithBudget(int seconds) => new BudgetedExpressions(this, new EvaluationBudget(seconds));
+    }
+
+    private sealed class BudgetedExpressions(LazyExpressions inner, EvaluationBudget budget) : IExpressions
+    {
+        public ReadOnlyMemory<byte> Compute(
+            TableDeclaration table, string expression, ColumnType? type, in EncodedRecord row, Func<string, long>? next = null)
         {
-            var host = new RowHost(CatalogOf(database, schema), CallBudget.OfValue(), statement) { Total = new EvaluationBudget() };
-            var began = DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now));
-            return new RowExpressions(host, SettingsIn(database, OfNode), began, host.Begin) { EndValue = host.End };
+            // A staging table receives existing rows, in the background.
+            inner.Host.Budget = table.StagedAs is null ? budget : null;
+            budget.BeginValue(row.Values.Length);
+            try
+            {
+                return inner.Compute(table, expression, type, row, next);
+            }
+            finally
+            {
+                inner.Host.Budget = null;
+            }
         }
     }
 
@@ -98,16 +114,17 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
     private sealed class RowHost(DatabaseCatalog catalog, CallBudget? budget, ISqlHost? statement) : ISqlHost, ISqlNode, ICallLimits
     {
         /// <summary>The writer of a database waits for each value.</summary>
-        private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+        private const int MaxMilliseconds = 10_000;
+
+        /// <summary>A pause of the process must not use up the time.</summary>
+        private const int MaxMillisecondsPerCheck = 2000;
 
         /// <summary>Cached formulas keep this host, and must not keep a finished statement's memory.</summary>
         private readonly WeakReference<ISqlHost>? _statement = statement is null ? null : new(statement);
 
-        private long _began = Stopwatch.GetTimestamp();
+        private long _checkedAt = Environment.TickCount64, _milliseconds;
 
-        public EvaluationBudget? Total { get; init; }
-
-        public bool AdmitsRows => Total is not null;
+        public EvaluationBudget? Budget { get; set; }
 
         public IQueryScope Scope => throw Unavailable();
 
@@ -127,11 +144,9 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
 
         public void Begin()
         {
-            _began = Stopwatch.GetTimestamp();
+            (_checkedAt, _milliseconds) = (Environment.TickCount64, 0);
             budget?.Reset();
         }
-
-        public void End(int rowBytes) => Total?.Add(Stopwatch.GetElapsedTime(_began), rowBytes, budget?.StepsTaken ?? 0);
 
         public void Step() => Check(budget);
 
@@ -164,8 +179,11 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
         private void Check(CallBudget? ofFunction)
         {
             if (_statement is not null && _statement.TryGetTarget(out var running)) running.CheckDeadline();
-            if (ofFunction is not null) ofFunction.Step(Environment.TickCount64);
-            else if (Stopwatch.GetElapsedTime(_began) > Deadline)
+            var now = Environment.TickCount64;
+            _milliseconds += Math.Min(now - _checkedAt, MaxMillisecondsPerCheck);
+            _checkedAt = now;
+            if (ofFunction is not null) ofFunction.Step(now);
+            else if (_milliseconds > MaxMilliseconds)
                 throw PgError.Of("57014", "an expression of the table has taken more than ten seconds for one row");
         }
     }

@@ -52,6 +52,8 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     public override IExpressions Expressions => field ??= PgExpressionDialect.OpenChecks(database, Schema, context.Host);
 
+    public override IExpressions BudgetedExpressions => field ??= Expressions.WithBudget(RoutinePrecheck.WriteSeconds);
+
     public override IExpressions Defaults => field ??= PgExpressionDialect.OpenDefaults(database, Schema, context);
 
     public override int MostWrites => mostWrites - context.Pending.Count;

@@ -10,6 +10,9 @@ namespace Harper.Actors.Postgres;
 /// <param name="version">The snapshot of <paramref name="space"/> has at least this version.</param>
 internal sealed class RowValidation(SchemaDraft draft, RowConsequences rows, SessionRows space, DatabaseSchema committed, double version)
 {
+    /// <summary>A backfill indexes several hundred small rows at a time, while other writes wait.</summary>
+    private const int SampledRows = 200, SampleSeconds = 8;
+
     private readonly ConstraintValidation _validation = new(new ConstraintJudge(space));
 
     public PendingSchema Run(PendingSchema changes)
@@ -59,6 +62,12 @@ internal sealed class RowValidation(SchemaDraft draft, RowConsequences rows, Ses
         var existing = before.Indexes.Where(RoutinePrecheck.Covers).Select(index => new TypedIndex(before, index).Recipe).ToHashSet();
         var added = after.Indexes.Where(index => RoutinePrecheck.Covers(index) && !existing.Contains(new TypedIndex(after, index).Recipe)).ToList();
         if (added is [] || space.Table(after.Name) is not { } table) return;
+        var budgeted = space.Expressions.WithBudget(SampleSeconds);
+        foreach (var (_, row) in space.All(table, new ConstraintScan()).Take(SampledRows))
+            foreach (var index in added.Where(one => one.Routines is null)) RoutinePrecheck.OfIndex(budgeted, after, index, row);
+
+        added.RemoveAll(index => index.Routines is null);
+        if (added is []) return;
         foreach (var (_, row) in space.All(table, new ConstraintScan()))
             foreach (var index in added) RoutinePrecheck.OfIndex(space.Expressions, after, index, row);
     }

@@ -13,12 +13,13 @@ internal sealed class RoutinePrecheckPolicy : WritePolicy
 {
     private static readonly ConditionalWeakTable<DatabaseSchema, Dictionary<string, TableDeclaration>> SlowTables = [];
 
+    /// <summary>Whether a write may wait here, so that a later one can reach the writer first.</summary>
+    public static bool MayDelay(DatabaseSchema schema) => !schema.Declared.IsEmpty && SlowTablesOf(schema).Count > 0;
+
     public override bool Concerns(IDatabaseHandle database, WriteList writes)
     {
         var schema = database.Engine.Catalog.Schema;
-
-        // Built-in functions have small limits for one row, so the writer's own check is enough for a single write.
-        if (!schema.HasRoutines && (writes.Count == 1 || SlowTablesOf(schema).Count == 0)) return false;
+        if (!MayDelay(schema)) return false;
         for (var index = 0; index < writes.Count; index++)
             if (TableToCheck(schema, writes[index]) is not null) return true;
         return false;
@@ -30,7 +31,7 @@ internal sealed class RoutinePrecheckPolicy : WritePolicy
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var (engine, now) = (write.Database.Engine, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         var schema = engine.Catalog.Schema;
-        if (engine.Dialect?.Open(write.Database.Name, schema, now) is not { } expressions) return;
+        if (engine.Dialect?.Open(write.Database.Name, schema, now).WithBudget(RoutinePrecheck.WriteSeconds) is not { } expressions) return;
         for (var index = 0; index < write.Writes.Count; index++)
         {
             write.Cancellation.ThrowIfCancellationRequested();

@@ -37,8 +37,6 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public IEnumerable<RoutineDeclaration> Routines => All<RoutineDeclaration>();
 
-    public bool HasRoutines => !Declared.IsEmpty && !Index.Find(SchemaIndex.By.Kind, nameof(RoutineDeclaration)).IsEmpty;
-
     /// <summary>The stored schema to which a session has added its own declarations, or null if this is that schema.</summary>
     public DatabaseSchema? Stored { get; init; }
 

@@ -27,9 +27,6 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
 
     private Func<string, long>? _next;
 
-    /// <summary>Follows each evaluation with the size of its row, and may throw to reject the write.</summary>
-    public Action<int>? EndValue { get; init; }
-
     private PgContext Context => field ??= new(host, settings, began) { Sequences = this };
 
     /// <summary>It has the enums that an expression may name.</summary>
@@ -47,7 +44,6 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
             beginValue();
             var compiled = Find(table, expression, type);
             compiled.Run.BeginRow();
-            compiled.Run.RowBytesLimit = EndValue is null ? long.MaxValue : EvaluationBudget.MaxComputedBytes(row.Values.Length);
             var values = new object?[compiled.Columns.Count];
             for (var slot = 0; slot < values.Length; slot++)
             {
@@ -57,6 +53,7 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
 
             _next = next;
             var encoded = SqlCodec.Encode(compiled.Result.Stored(compiled.Formula(values), compiled.Result.Type, Context));
+            (host as ICallLimits)?.Budget?.EndValue(compiled.Run.ComputedRowBytes);
             return (type is null ? compiled.Result.Attribute.Column!.KeyOf(encoded) : encoded).ToArray();
         }
         catch (OperationError error) when (error.Sql is { At: not null, State: var state })
@@ -72,7 +69,6 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
         finally
         {
             _next = null;
-            EndValue?.Invoke(row.Values.Length);
         }
     }
 
@@ -101,9 +97,6 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
         if (compiled is null) _compiledByThread++;
         known.Remove(key);
         compiled = Compile(table, expression, type, new Placeholders([]));
-
-        // The first compilation in a process can take long, and says nothing about the row.
-        beginValue();
         return known[key] = compiled.Placeholders!.IsReusable ? compiled : Compile(table, expression, type, placeholders: null);
     }
 

@@ -15,8 +15,6 @@ internal sealed class CallBudget(int maxSteps, int maxSeconds)
 
     public bool IsInUse => _steps > 0;
 
-    public long StepsTaken => _steps;
-
     public static CallBudget OfValue() => new(Steps, Seconds);
 
     /// <summary>The margin keeps an accepted row from timing out in index maintenance, which would cost a scan of the index.</summary>
@@ -40,8 +38,8 @@ internal sealed class CallBudget(int maxSteps, int maxSeconds)
 /// <summary>A host that sets its own limits on self-contained functions and patterns.</summary>
 internal interface ICallLimits
 {
-    /// <summary>The evaluation decides whether a row may be written, so a pattern gets fewer steps than in a query.</summary>
-    bool AdmitsRows { get; }
+    /// <summary>Null unless the current value may be rejected for its cost.</summary>
+    EvaluationBudget? Budget { get; }
 
     /// <summary>Is called for each call, loop iteration or block of such a function, and wherever a query in it checks its deadline.</summary>
     void Step();
