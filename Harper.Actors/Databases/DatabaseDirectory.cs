@@ -25,6 +25,8 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
 
     internal ReplicaGrace Grace { get; } = new();
 
+    internal DatabaseDiscovery Discovery { get; } = new();
+
     public IReadOnlyCollection<IDatabaseHandle> All
     {
         get

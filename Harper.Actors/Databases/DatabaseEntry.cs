@@ -15,6 +15,9 @@ internal sealed class DatabaseEntry(DatabaseName name)
 
     public bool Closing { get; set; }
 
+    /// <summary>The database takes the place of one that was set aside.</summary>
+    public bool IsReplacement { get; set; }
+
     /// <summary>What went wrong when the database closed; null when nothing did.</summary>
     public string? Problem { get; set; }
 

@@ -13,8 +13,19 @@ internal static class DatabaseLookup
 {
     /// <param name="status">The status when the database or table is missing: 400 for writes of records, 404 elsewhere.</param>
     public static IDatabaseHandle Require(this IDatabaseDirectory databases, DatabaseName name, int status) =>
-        databases.Find(name) ?? throw (databases.WhyClosed(name) is { } reason
-            ? new OperationError(503, $"Database '{name}' is closed: {reason}") { RetryAfterSeconds = 5 } : new OperationError(status, $"database '{name}' does not exist"));
+        databases.Find(name) ?? throw databases.NoDatabase(name, status);
+
+    public static OperationError NoDatabase(this IDatabaseDirectory databases, DatabaseName name, int status)
+    {
+        if (databases.WhyClosed(name) is { } reason) return new OperationError(503, $"Database '{name}' is closed: {reason}") { RetryAfterSeconds = 5 };
+        return databases.IsJoining() ? ReplicaErrors.Joining() : new OperationError(status, $"database '{name}' does not exist");
+    }
+
+    /// <summary>Refuses an answer that would omit a closed database.</summary>
+    public static void RequireOpen(this IDatabaseDirectory databases, Func<DatabaseName, bool> isNeeded)
+    {
+        foreach (var name in databases.Closed.Where(isNeeded)) databases.Require(name, 404);
+    }
 
     public static TableDefinition Require(this IDatabaseHandle database, TableName table, int status) =>
         database.Engine.Catalog.Find(table) ?? throw NoTable(database.Name, table, status);

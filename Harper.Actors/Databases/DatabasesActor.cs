@@ -146,6 +146,7 @@ internal sealed class DatabasesActor : DescribedActor, IWithTimers
     {
         var opened = new TaskCompletionSource<(IDatabaseHandle Database, bool Created)>(TaskCreationOptions.RunContinuationsAsynchronously);
         var entry = Entry(before.Name);
+        entry.IsReplacement = true;
         entry.Creating.Add(opened);
         entry.Creating.AddRange(before.Creating);
         Start(before.Name, before.Problem is null ? new DatabaseLegacy(folder, replicates) : null);
@@ -242,8 +243,12 @@ internal sealed class DatabasesActor : DescribedActor, IWithTimers
 
     private void OnOpenFailed(DatabaseProtocol.OpenFailed message)
     {
-        Entry(message.Name).Refuse(new OperationError(500, $"Database '{message.Name}' cannot be opened: {message.Reason}"));
-        _services.Databases.Close(message.Name, message.Reason);
+        var entry = Entry(message.Name);
+
+        // A closed database fails listings and probes until it opens, which one that was never created may never do.
+        var isNew = _state == "open" && entry is { Creating.Count: > 0, Damage: null, IsReplacement: false };
+        if (!isNew) _services.Databases.Close(message.Name, message.Reason);
+        entry.Refuse(new OperationError(500, $"Database '{message.Name}' cannot be opened: {message.Reason}"));
         if (_state == "opening") Context.Parent.Tell(new DatabaseProtocol.CannotOpen(message.Name, message.Reason));
     }
 

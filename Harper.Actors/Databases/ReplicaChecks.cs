@@ -1,3 +1,4 @@
+using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Positions;
@@ -51,10 +52,17 @@ internal static class ReplicaChecks
     /// <exception cref="OperationError">503, without names, because the caller may be anonymous.</exception>
     public static void RequireAllTables(this IDatabaseDirectory databases)
     {
+        if (databases.IsJoining()) throw ReplicaErrors.Joining();
         if (!databases.MayLackTables()) return;
         throw new OperationError(503, "A database is incomplete on this node, or closed for repair: try again, or use another node") { RetryAfterSeconds = 5 };
     }
 
     public static bool MayLackTables(this IDatabaseDirectory databases) =>
-        databases.Closed.Any() || databases.All.Any(database => !database.Replica().Allows(ReplicaUse.Copy));
+        databases.Closed.Any() || databases.IsJoining() || databases.All.Any(database => !database.Replica().Allows(ReplicaUse.Copy));
+
+    /// <inheritdoc cref="DatabaseDiscovery"/>
+    public static bool IsJoining(this IDatabaseDirectory databases) => databases is DatabaseDirectory { Discovery.IsPending: true };
+
+    public static bool IsNewToCluster(this IDatabaseDirectory databases, NodeName self) =>
+        databases.Find(DatabaseName.System)?.Replica().HasOnlyWritesOf(self) == true;
 }

@@ -24,6 +24,14 @@ internal sealed class ReplicaGrace
         Volatile.Write(ref _lastEnd, _ends[database] = now + PeriodMs);
     }
 
+    /// <summary>Lets a write wait for a short backlog, after which it has its usual result.</summary>
+    public async ValueTask WaitForBacklogAsync(IDatabaseHandle database, CancellationToken cancellation)
+    {
+        if (!_ends.TryGetValue(database, out var end)) return;
+        var left = TimeSpan.FromMilliseconds(end - Environment.TickCount64);
+        await database.WaitUntilAsync(() => !database.Replica().AwaitsBacklog, left, cancellation).ConfigureAwait(false);
+    }
+
     /// <param name="named">The tables that the request needs, or null if it may need any.</param>
     public async ValueTask WaitAsync(List<(DatabaseName Database, TableName Table)>? named, CancellationToken cancellation)
     {

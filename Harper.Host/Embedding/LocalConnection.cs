@@ -8,6 +8,8 @@ using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Client;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Storage;
 using Harper.Host.Http;
 using Harper.Host.Http.ContentTypes;
 using Harper.Host.Http.Rest;
@@ -100,6 +102,7 @@ internal sealed class LocalConnection(OperationDispatcher dispatcher, Caller cal
     {
         _ when stopping.IsCancellationRequested => new HarperException(503, "The node stops", failure),
         OperationError error => new HarperException(error.Status, error.Message),
+        StoreException unreadable => new HarperException(503, ReplicaErrors.Unreadable(unreadable).Message, failure),
         IdleReaderException => new HarperException(HarperException.NoAnswer, failure.Message),
         _ => null,
     };

@@ -5,6 +5,8 @@ using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Resources;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Storage;
 using Harper.Host.Components;
 using Harper.Host.Http;
 using Harper.Host.Http.Rest;
@@ -49,8 +51,9 @@ internal sealed class GraphQlEndpoint(RequestFront front, RunningComponents comp
             if (session.HasWrites) await session.CommitAsync(default, context.RequestAborted).ConfigureAwait(false);
             response.StatusCode = hasRun || type == Plain ? 200 : 400;
         }
-        catch (OperationError error)
+        catch (Exception failure) when (failure is OperationError or StoreException)
         {
+            var error = failure as OperationError ?? ReplicaErrors.Unreadable((StoreException)failure);
             json.Reset();
             written.ResetWrittenCount();
             Refuse(error, response, json);

@@ -8,6 +8,8 @@ using Harper.Actors.Operations.Status;
 using Harper.Core.Agreement;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Storage;
 using Harper.Host.Configuration;
 using Harper.Host.Http.Callers;
 using Harper.Host.Http.ContentTypes;
@@ -89,11 +91,14 @@ internal sealed partial class OperationsEndpoint(
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             LogFailed(failure, request.Path.Value ?? "");
+            var error = failure switch
+            {
+                OutOfMemoryException => MemoryBudget.Short(),
+                StoreException unreadable => ReplicaErrors.Unreadable(unreadable),
+                _ => new OperationError(500, "There was an error processing your request. Check logs and try again."),
+            };
             if (context.Response.HasStarted) context.Abort();
-            else
-                await AnswerWriter.WriteAsync(
-                    context, OperationAnswer.Error(failure is OutOfMemoryException ? MemoryBudget.Short() : new OperationError(500, "There was an error processing your request. Check logs and try again.")), started,
-                    context.RequestAborted).ConfigureAwait(false);
+            else await AnswerWriter.WriteAsync(context, OperationAnswer.Error(error), started, context.RequestAborted).ConfigureAwait(false);
         }
     }
 

@@ -17,7 +17,9 @@ using Harper.Core.Keys;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
+using Harper.Core.Storage;
 using Harper.Core.Time;
 using Microsoft.Extensions.Logging;
 
@@ -85,7 +87,12 @@ internal sealed partial class MqttBroker : IAsyncDisposable
             if (_space is { } known && known.Item1 == all) return known.Item2;
             var tables = all.Values.OfType<TableResource>().Where(table => !table.Table.HasNoTopics)
                 .Select(table => new TopicTable(table.Path, table.Database, table.Table));
-            return (_space = new(all, new TopicSpace(tables, all.Keys.Concat(_parts.Resources.Closed)))).Item2;
+            var space = new TopicSpace(tables, all.Keys.Concat(_parts.Resources.Closed))
+            {
+                IsPartial = _parts.Resources.LacksPaths,
+                MayLackTables = Databases.MayLackTables,
+            };
+            return (_space = new(all, space)).Item2;
         }
     }
 
@@ -215,6 +222,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     {
         if (failure is MqttFault or OperationError) return failure as MqttFault ?? MqttFault.Of((OperationError)failure);
         if (failure is not (null or OperationCanceledException)) Failed(failure);
+        if (failure is StoreException unreadable) return MqttFault.Of(ReplicaErrors.Unreadable(unreadable));
         return new MqttFault(MqttReason.ServerBusy, "The node could not do this: see its log");
     }
 

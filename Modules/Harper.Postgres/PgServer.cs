@@ -5,7 +5,9 @@ using Harper.Actors.Operations;
 using Harper.Core.Memory;
 using Harper.Core.Metrics;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Sql.Postgres;
+using Harper.Core.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Postgres;
@@ -80,9 +82,10 @@ internal sealed partial class PgServer : ILocalSessions
             PgFarewell farewell => farewell.Reason,
             OperationCanceledException => PgError.Of("57014", "canceling statement due to user request or statement timeout"),
             OutOfMemoryException => MemoryBudget.Short(),
+            StoreException unreadable => ReplicaErrors.Unreadable(unreadable),
             _ => PgDiagnostics.Translate(failure),
         };
-        if (error is null) LogFailed(Parts.Log, failure);
+        if (error is null || failure is StoreException) LogFailed(Parts.Log, failure);
         error ??= new OperationError(500, "The node could not do this: see its log");
 
         // RAISE can invent any number of SQLSTATEs.

@@ -6,6 +6,7 @@ using Harper.Core.Commit;
 using Harper.Core.Devices;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -97,6 +98,8 @@ internal sealed class DeviceTable(IDatabaseHandle database, NodeName self, strin
 
     private IEnumerable<VisibleRecord> Scan(string prefix)
     {
+        // A missing row would let a round take effect twice.
+        database.RequireReplica(ReplicaUse.Copy);
         using var view = database.OpenView();
         if (view.Catalog.Find(Name) is not { } table) yield break;
         var first = KeyCodec.FromText(prefix);

@@ -7,6 +7,8 @@ using Harper.Actors.Operations.Prepared;
 using Harper.Core.Agreement;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Operations;
@@ -162,6 +164,9 @@ public sealed partial class OperationDispatcher(
             case OperationCanceledException:
                 LogOverdue(operation);
                 return OperationAnswer.Error(new OperationError(504, $"Operation '{operation}' did not finish in time"));
+            case StoreException unreadable:
+                LogFailed(failure, operation);
+                return OperationAnswer.Error(ReplicaErrors.Unreadable(unreadable));
             default:
                 LogFailed(failure, operation);
                 return OperationAnswer.Error(

@@ -16,6 +16,12 @@ internal interface ISqlNode
     /// <summary>All of them, also those that the caller does not see.</summary>
     IEnumerable<DatabaseCatalog> Databases { get; }
 
+    /// <summary>Fails with 503 if <see cref="Databases"/> omits a closed database that the caller sees.</summary>
+    /// <param name="database">Null: any database, including those that a joining node has not heard of.</param>
+    void RequireListed(string? database)
+    {
+    }
+
     /// <summary>The rows of a table of <c>information_schema</c>. Null: the source is a table of the users, or unknown.</summary>
     Planning.RowSource? InformationSchema(Syntax.TableSource source);
 

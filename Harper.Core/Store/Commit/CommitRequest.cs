@@ -447,6 +447,12 @@ public abstract record PositionUpdate
     /// <inheritdoc cref="ReplicaTransitions.OnRowsElsewhere"/>
     internal sealed record RowsElsewhere : PositionUpdate;
 
+    /// <summary>A new peer has earlier writes that this replica may lack.</summary>
+    internal sealed record BacklogFound : PositionUpdate;
+
+    /// <summary>The replica has caught up with the logs of its peers.</summary>
+    internal sealed record BacklogApplied : PositionUpdate;
+
     /// <summary>A repair of the files has lost rows that peers may have.</summary>
     internal sealed record RowsLost : PositionUpdate;
 

@@ -85,6 +85,7 @@ internal static class RebuildResolution
             Settled = old.Settled,
             SeededAt = request.Joins ? group.Head : null,
         };
+        if (request.Joins && !group.State.Name.IsSystem) group.Positions = ReplicaTransitions.Mark(group.Positions, MissingCause.Behind);
         group.MustSync = true;
         return new CommitResult.Applied(true);
     }

@@ -1,5 +1,6 @@
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Storage;
 
 namespace Harper.Core.Positions;
 
@@ -13,6 +14,27 @@ internal static class ReplicaErrors
 
     public static OperationError Unavailable(DatabaseName database, ReplicationPositions positions) =>
         new OperationError(503, Describe(database, positions)) { RetryAfterSeconds = 1, QuotesNoRecord = true }.Unwritten();
+
+    /// <summary>Leaves out the store's own message, whose paths are not for every caller.</summary>
+    public static OperationError Unreadable(StoreException failure)
+    {
+        var cause = failure.Fault switch
+        {
+            StoreFault.Corrupt => "its files are damaged",
+            StoreFault.DiskFull => "its disk is full",
+            StoreFault.NoPermission or StoreFault.Locked => "its files are not accessible",
+            StoreFault.UnknownFormat => "a later release has written its data",
+            _ => "its store is closed or has failed",
+        };
+        var message = $"This node cannot read the database, because {cause}: try again, or use another node";
+        return new OperationError(503, message) { RetryAfterSeconds = 5, QuotesNoRecord = true };
+    }
+
+    public static OperationError Joining() =>
+        new OperationError(503, $"The list of databases {Incomplete}, which is joining its cluster: try again, or use another node")
+        {
+            RetryAfterSeconds = 1,
+        }.Unwritten();
 
     public static string Describe(DatabaseName database, ReplicationPositions positions)
     {
@@ -34,7 +56,7 @@ internal static class ReplicaErrors
         if (positions.Missing is { Cause: MissingCause.Repair or MissingCause.Restore } or { Merged.IsEmpty: false })
             yield return Describe(database, positions);
         if (!positions.MayHaveLostRows) yield break;
-        yield return $"Database '{database}' may have lost rows, because its repair found no complete replica. "
+        yield return $"Database '{database}' may have lost rows, because its repair found no complete replica or its first copy lost its source. "
             + "Compare it with a backup, and run accept_data_loss to clear this alarm";
     }
 }

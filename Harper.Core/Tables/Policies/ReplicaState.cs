@@ -1,4 +1,5 @@
 using Harper.Core.Agreement;
+using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Schema;
 
@@ -50,6 +51,12 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
 
     /// <summary>What this replica tells the receiver of a copy about itself.</summary>
     public MissingCause LacksAsSource => Allows(ReplicaUse.Copy) ? MissingCause.None : Positions.Missing!.Cause;
+
+    /// <summary>The replica is new to its peers, and takes their earlier writes from their logs instead of a copy.</summary>
+    public bool AwaitsBacklog => Positions is { Missing.Cause: MissingCause.Behind, Copy: null, Rest: null };
+
+    /// <summary>Raft commits do not count, because a single node has them too.</summary>
+    public bool HasOnlyWritesOf(NodeName self) => Positions.Cursors.IsEmpty && Positions.Through.Keys.All(origin => origin == self || AgreedOrigin.Is(origin));
 
     public bool Allows(ReplicaUse use, TableDefinition? table = null) => GapFor(use, table) == ReplicaGap.None;
 

@@ -21,7 +21,9 @@ internal static class ReplicaTransitions
 
     /// <summary>A peer has rows of the database, which matters if this node has never had any.</summary>
     public static ReplicationPositions OnRowsElsewhere(ReplicationPositions positions) =>
-        positions is { HasHistory: false, Through.IsEmpty: true, Missing: null } ? Mark(positions, MissingCause.Join) : positions;
+        positions is { HasHistory: false, Through.IsEmpty: true, Missing: null or { Cause: MissingCause.Behind } }
+            ? Mark(positions, MissingCause.Join)
+            : positions;
 
     /// <param name="sourceFloor">The versions up to which the source's log is incomplete.</param>
     /// <param name="tables">This node's tables, with their numbers of rows.</param>
@@ -59,7 +61,8 @@ internal static class ReplicaTransitions
         if (copy.SourceLacks == MissingCause.Repair) missing = missing with { Cause = MissingCause.Repair };
 
         // A newcomer that has not heard of any rows yet takes itself for complete.
-        var isFromNewcomer = !isFromHarper && copy.Vector.IsEmpty && missing.Cause != MissingCause.Join;
+        var hadRows = missing.Cause == MissingCause.Repair || (missing.Cause == MissingCause.Restore && !positions.Through.IsEmpty);
+        var isFromNewcomer = !isFromHarper && copy.Vector.IsEmpty && hadRows;
         if (isFromEdge || isFromNewcomer || copy.SourceLacks != MissingCause.None) return positions with { Missing = missing };
 
         var replicated = TableFilter.Only(tables.Where(table => table.Replicate != false).Select(table => table.Name));
@@ -89,7 +92,8 @@ internal static class ReplicaTransitions
     /// <summary>Makes the replica complete with the rows that it has.</summary>
     public static ReplicationPositions Accept(ReplicationPositions positions, bool isByOperator)
     {
-        var mayHaveLost = !isByOperator && (positions.MayHaveLostRows || positions.Missing?.Cause == MissingCause.Repair);
+        var lacksRows = positions is { Missing.Cause: MissingCause.Repair } or { Missing.Cause: MissingCause.Join, Copy: not null };
+        var mayHaveLost = !isByOperator && (positions.MayHaveLostRows || lacksRows);
 
         // After an operator's decision a peer may still return, and its copy must remove what was deleted meanwhile.
         if (!isByOperator && positions.Missing is { Merged.IsEmpty: false }) positions = SetBack.Healed(positions);

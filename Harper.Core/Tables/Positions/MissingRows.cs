@@ -9,7 +9,7 @@ internal enum MissingCause : byte
 {
     None = 0,
 
-    /// <summary>The replica has an older state of its tables, until it has a copy and the log that was written during that copy.</summary>
+    /// <summary>The replica has an older state of its tables, until it has caught up with its sources' logs.</summary>
     Behind = 1,
 
     /// <summary>The replica is receiving tables that it did not have, or their rows under a new row filter.</summary>

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Harper.Actors.Resources;
 using Harper.Client;
 using Harper.Core.Operations;
+using Harper.Core.Storage;
 
 namespace Harper.Host.Components.DotNet;
 
@@ -65,7 +66,7 @@ internal sealed class ClassResource : IResource
         {
             throw new OperationError(refusal.Status is >= 400 and < 600 ? refusal.Status : 502, refusal.Message) { Kind = "Error" };
         }
-        catch (Exception failure) when (failure is not OperationError && !late.IsCancellationRequested)
+        catch (Exception failure) when (failure is not (OperationError or StoreException) && !late.IsCancellationRequested)
         {
             _log.LogError(failure, "{Method} /{Path} failed", request.Method, Path);
             throw new OperationError(500, caller.SuperUser ? failure.Message + PlaceOf(failure) : "The application failed; the node's log says why") { Kind = "Error" };

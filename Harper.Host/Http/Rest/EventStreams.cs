@@ -4,6 +4,8 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Harper.Actors.Resources;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Storage;
 using Harper.Host.Http.ContentTypes;
 using Microsoft.AspNetCore.Http;
 
@@ -86,8 +88,9 @@ internal static class EventStreams
             }
             await CloseAsync(socket, WebSocketCloseStatus.NormalClosure, null).ConfigureAwait(false);
         }
-        catch (OperationError error)
+        catch (Exception failure) when (failure is OperationError or StoreException)
         {
+            var error = failure as OperationError ?? ReplicaErrors.Unreadable((StoreException)failure);
             await CloseAsync(socket, error.Status == 401 ? (WebSocketCloseStatus)NotLoggedIn : WebSocketCloseStatus.InternalServerError, RestWriter.TextOf(error)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is OperationCanceledException or WebSocketException or IOException)

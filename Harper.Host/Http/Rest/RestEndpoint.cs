@@ -7,7 +7,9 @@ using Harper.Core.Identity;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Positions;
 using Harper.Core.Rest;
+using Harper.Core.Storage;
 using Harper.Host.Http.Callers;
 using Harper.Host.Monitoring;
 using Microsoft.AspNetCore.Http;
@@ -80,6 +82,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         return failure switch
         {
             OutOfMemoryException => MemoryBudget.Short(),
+            StoreException unreadable => ReplicaErrors.Unreadable(unreadable),
             OperationCanceledException => new OperationError(504, "The request did not finish in time"),
             _ => new OperationError(500, "There was an error processing your request. Check logs and try again.") { Kind = "ServerError" },
         };

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Data;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Queries;
@@ -13,7 +14,8 @@ internal sealed class SchemaCalls(IReadOnlyList<DeclaredTable> declared, ScriptS
 {
     public void AddTo(Dictionary<string, HostCall> host)
     {
-        host["databaseNames"] = (in _) => JsonSerializer.Serialize(services.Databases.All.Select(database => database.Name.Value).Order(StringComparer.Ordinal));
+        host["databaseNames"] = (in _) => JsonSerializer.Serialize(
+            services.Databases.All.Select(database => database.Name).Union(services.Databases.Closed).Select(name => name.Value).Order(StringComparer.Ordinal));
         host["tableNames"] = (in a) => JsonSerializer.Serialize(Catalog(a.GetString(0))?.Tables.Values.Select(table => table.Name.Value).Order(StringComparer.Ordinal).ToList() ?? []);
         host["table"] = (in a) => Find(a.GetString(0), a.GetString(1)) is { } table ? Describe(WithComingPath(a.GetString(0), table)) : null;
         host["ownTables"] = (in _) => JsonSerializer.Serialize(declared.Select(own => (string[])[own.Database.Value, own.Spec.Name.Value]));
@@ -22,7 +24,12 @@ internal sealed class SchemaCalls(IReadOnlyList<DeclaredTable> declared, ScriptS
         host["parseQuery"] = (in a) => Query(a.GetString(0));
     }
 
-    private DatabaseCatalog? Catalog(string database) => services.Databases.Find(new DatabaseName(database))?.Engine.Catalog;
+    private DatabaseCatalog? Catalog(string database)
+    {
+        var name = new DatabaseName(database);
+        var found = services.Databases.WhyClosed(name) is null ? services.Databases.Find(name) : services.Databases.Require(name, 404);
+        return found?.Engine.Catalog;
+    }
 
     private TableDefinition? Find(string database, string table) => Catalog(database)?.Find(new TableName(table));
 

@@ -1,5 +1,7 @@
 using System.Numerics;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Storage;
 using Microsoft.ClearScript;
 using Microsoft.ClearScript.JavaScript;
 using Microsoft.ClearScript.V8;
@@ -79,6 +81,7 @@ internal sealed class V8Engine : IDisposable
     public static string Describe(Exception failure) => failure switch
     {
         OperationError error => $"{error.Status} {error.Kind ?? "-"} {error.Message}",
+        StoreException unreadable => Describe(ReplicaErrors.Unreadable(unreadable)),
         _ => $"500 Error {failure.Message}",
     };
 

@@ -5,6 +5,7 @@ using Harper.Actors.Operations;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Permissions;
+using Harper.Core.Storage;
 using MQTTnet.Packets;
 
 namespace Harper.Actors.Mqtt.Clients;
@@ -91,7 +92,11 @@ internal sealed class Deliveries : IDisposable
         if (!_reading.IsCompletedSuccessfully)
         {
             // The holder of a record is away. The subscriber waits at its place.
-            _broker.FaultOf(_reading.Exception?.InnerException);
+            var failure = _reading.Exception?.InnerException;
+            var fault = _broker.FaultOf(failure);
+
+            // A damaged block may stay unreadable on this node.
+            if (failure is StoreException) throw fault;
             (_reading, _retryAt) = (Task.CompletedTask, Environment.TickCount64 + RetryMs);
             return false;
         }

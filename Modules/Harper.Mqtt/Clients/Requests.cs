@@ -115,8 +115,9 @@ internal sealed class Requests(
                 answer.ReasonCodes.Add((MqttSubscribeReasonCode)options.Qos);
                 MustBeStored = HasSubscribed = true;
             }
-            catch (MqttFault fault)
+            catch (MqttFault fault) when (fault.Reason != MqttReason.ServerBusy)
             {
+                // A SUBACK cannot ask for a retry, so a temporary refusal ends the connection instead.
                 broker.Refused(_session.Client, fault);
                 answer.ReasonCodes.Add((MqttSubscribeReasonCode)fault.Reason);
                 if (_asksForReasons) answer.ReasonString ??= ReasonOf(fault);

@@ -166,6 +166,8 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     private void Check(TopicFilter filter)
     {
         var tables = broker.Space.TablesOf(filter).ToList();
+        if ((tables.Count == 0 || broker.Space.IsPartial) && broker.Space.MayOmit(filter.Pattern)) throw TopicSpace.Unavailable();
+        if (filter.IsShared && broker.Tables.HasLostRows) throw TopicSpace.Unavailable();
         if (tables.Count == 0)
             throw new MqttFault(MqttReason.FilterInvalid, "No exported table has such topics: begin the filter with the path of one and a slash");
         if (!tables.Exists(MayRead)) throw new MqttFault(MqttReason.NotAuthorized, "The role may not read the table of these topics");

@@ -34,6 +34,18 @@ internal sealed class TopicSpace
         _longestPath = _byPath.Keys.Select(path => path.Length).DefaultIfEmpty().Max();
     }
 
+    /// <summary>A database is closed, so the topics of its tables are missing.</summary>
+    public bool IsPartial { get; init; }
+
+    /// <summary>Whether the node may not have received all tables yet.</summary>
+    public Func<bool>? MayLackTables { get; init; }
+
+    /// <summary>Whether a table that is missing here may own a topic or filter, which must then be neither rejected nor left to the root table.</summary>
+    public bool MayOmit(string topic) => TryFind(topic, out var owner) ? IsPartial && owner is { Path: "" } : IsPartial || MayLackTables?.Invoke() == true;
+
+    public static MqttFault Unavailable() =>
+        new(MqttReason.ServerBusy, "A database is incomplete on this node, or closed for repair: try again, or use another node");
+
     public TopicTable? Find(DatabaseName database, TableName table) => _byName.GetValueOrDefault((database, table));
 
     /// <summary>Null: no table has the topic.</summary>
@@ -45,7 +57,9 @@ internal sealed class TopicSpace
     {
         if (!TopicFilter.IsTopic(topic)) throw Invalid("A topic is not empty, and has no wildcards");
         if (topic.StartsWith("$share/", StringComparison.Ordinal)) throw Invalid("$share begins filters: publish to the topic after the name of the share");
-        if (!TryFind(topic, out var table)) throw Invalid("No exported table has this topic: export one under its first level, or under the empty name");
+        var isFound = TryFind(topic, out var table);
+        if ((IsPartial || !isFound) && MayOmit(topic)) throw Unavailable();
+        if (!isFound) throw Invalid("No exported table has this topic: export one under its first level, or under the empty name");
         if (table is null)
             throw Invalid("This path has no topics: a class of an application answers it, its table has mqtt: false, or is strict and not exported here");
         var key = KeyTextOf(table, topic);

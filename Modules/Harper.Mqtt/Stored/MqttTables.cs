@@ -12,6 +12,7 @@ using Harper.Core.Keys;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -31,7 +32,7 @@ internal sealed class MqttTables(MqttParts parts)
     private const string State = "state", WillPrefix = "will/";
 
     private static readonly ShapeCache Shapes = new();
-    private static readonly TimeSpan PeersDeadline = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PeersDeadline = TimeSpan.FromSeconds(3), JoinDeadline = TimeSpan.FromSeconds(5), JoinPause = TimeSpan.FromMilliseconds(20);
     private static readonly JsonSerializerOptions Json = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
@@ -46,6 +47,24 @@ internal sealed class MqttTables(MqttParts parts)
     public IReadOnlyList<MemberPresence> Peers => parts.Members.Of(Name) ?? [];
 
     public IEnumerable<string> FarMembers => parts.Members.FarOf(Name).Select(name => name.Value);
+
+    /// <summary>The database is being repaired, or was restored and has not caught up.</summary>
+    public bool HasLostRows => parts.Databases.WhyClosed(Name) is not null || Database?.Replica().LacksAsSource is MissingCause.Repair or MissingCause.Restore;
+
+    /// <summary>A session that is taken for absent would be replaced on every node, with its subscriptions and its undelivered messages.</summary>
+    /// <exception cref="OperationError">503.</exception>
+    public async ValueTask RequireSessionsAsync()
+    {
+        for (var waited = TimeSpan.Zero; parts.Databases.IsJoining(); waited += JoinPause)
+        {
+            if (waited > JoinDeadline) throw ReplicaErrors.Joining();
+            await Task.Delay(JoinPause).ConfigureAwait(false);
+        }
+
+        await parts.Data.CurrentReads.AwaitReplicasAsync([(Name, Sessions)], default).ConfigureAwait(false);
+        parts.Databases.RequireOpen(name => name == Name);
+        Database?.RequireReplica(ReplicaUse.Read);
+    }
 
     /// <summary>The stored sessions of all nodes, by the table's running count.</summary>
     public long CountSessions()

@@ -25,6 +25,8 @@ internal static class SessionOpening
     public static async Task<(SessionKeeper Keeper, bool IsResumed)> OpenAsync(MqttBroker broker, StoredSession session, Caller caller, bool isAssigned)
     {
         if (!isAssigned) await SettleAsync(broker, session).ConfigureAwait(false);
+        var usesStoredSession = !isAssigned && (!session.BeganClean || session.ExpirySeconds > 0);
+        if (usesStoredSession) await broker.Tables.RequireSessionsAsync().ConfigureAwait(false);
         var willBytes = session.Will is { } will ? will.Packet.Length + (2 * (will.Claims?.Length ?? 0)) + WillOverhead : 0;
         var presence = new Presence(session.Client, session.User) { WillBytes = willBytes };
         var before = broker.Claim(presence);
@@ -142,7 +144,7 @@ internal static class SessionOpening
     /// <summary>Null: the session cannot go on.</summary>
     private static async Task<SessionState?> ResumedAsync(MqttBroker broker, Caller caller, StoredSession last)
     {
-        if (!HasSameRules(broker, caller, last.State)) return null;
+        if (!HasSameRules(broker, caller, last.State)) return broker.Space.IsPartial ? throw TopicSpace.Unavailable() : null;
         if (await IsWholeAsync(broker, last).ConfigureAwait(false) && AnnouncedPublishes.Settle(broker, last.Interrupted()) is { } state)
             return state with { MayBeOutdated = last.IsConnected && last.Node != broker.Self.Value };
         broker.Refused(last.Client, TopicFeed.LogIsShort());

@@ -49,6 +49,7 @@ internal static class TableWatch
         await broker.StartAsync().ConfigureAwait(false);
 
         // The clients may be connected to other nodes by now, and then their wills are void.
+        while (broker.Tables.HasLostRows) await Task.Delay(Pause, stopping).ConfigureAwait(false);
         var until = Environment.TickCount64 + InStepDeadline.TotalMilliseconds;
         while (broker.Tables.Peers.Any(peer => !peer.InStep) && Environment.TickCount64 < until) await Task.Delay(Pause, stopping).ConfigureAwait(false);
         var open = broker.Tables.ReadOwn<ShareMember>(MqttTables.Shares).Where(member => member.Until is null)

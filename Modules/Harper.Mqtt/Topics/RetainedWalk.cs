@@ -28,6 +28,7 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
     public async Task ReadAsync()
     {
         var (space, place) = (broker.Space, _next!);
+        if (space.IsPartial && space.MayOmit(filter.Pattern)) throw TopicSpace.Unavailable();
         var table = space.TablesOf(filter).FirstOrDefault(each =>
             string.CompareOrdinal(each.Path, place.Path) >= 0 && caller.On(each.Database, each.Name).Granted.HasFlag(Grants.Read));
         if (table is null)

@@ -1,7 +1,10 @@
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Postgres;
 using Harper.Core.Sql.Postgres;
 
@@ -62,6 +65,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         var caller = await logIn().ConfigureAwait(false);
         SqlOperation.CheckListed(caller, "sql");
         given.Remove("database", out var database);
+        _parts.Data.Databases.RequireOpen(name => name.Value == database && caller.Sight.Sees(name));
         if (database is { Length: > 0 and <= MaxDatabaseChars } and not ("postgres" or "data") && !Exists(database, caller))
         {
             // Another node may just have made it.
@@ -101,6 +105,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
     private string DatabaseOf(string name, Caller caller) =>
         Exists(name, caller) ? name
         : name is "" or "postgres" or "data" ? DatabaseName.Data.Value
+        : _parts.Data.Databases.IsJoining() ? throw ReplicaErrors.Joining()
         : throw PgError.Of("3D000", $"database \"{name}\" does not exist: name one, such as data");
 
     /// <summary>Cached statements keep their settings, which must not keep this connection alive.</summary>

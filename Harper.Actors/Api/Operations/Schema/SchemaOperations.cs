@@ -90,6 +90,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     private async ValueTask<OperationAnswer> DropDatabaseAsync(DatabaseArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         DatabaseLookup.RefuseOwnSchema(arguments.Database);
+        databases.RequireOpen(name => name == arguments.Database);
         var database = databases.Find(arguments.Database);
         return await KeepingKeysAsync(database, null, DropAsync).ConfigureAwait(false);
 
@@ -100,7 +101,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
                 return OperationAnswer.Message($"deleted the tables of '{database.Name}', and kept unreplicated rows in {string.Join(", ", saved)}");
             return await databases.DropAsync(arguments.Database).ConfigureAwait(false)
                 ? OperationAnswer.Message($"successfully deleted '{arguments.Database}'") with { ForPeers = forPeers }
-                : throw OperationError.NotFound($"database '{arguments.Database}' does not exist");
+                : throw databases.NoDatabase(arguments.Database, 404);
         }
     }
 
@@ -271,6 +272,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     {
         var sight = caller.Sight;
         var seen = databases.All.Where(database => !database.Name.IsSystem && sight.Sees(database.Name));
+        databases.RequireOpen(sight.Sees);
         var counts = await CountAsync(seen, null, exactCount, caller, cancellation).ConfigureAwait(false);
         return writer =>
         {

@@ -1,4 +1,5 @@
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Memory;
@@ -46,6 +47,12 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     public RolePermission Sight => session.Caller.Sight;
 
     public IEnumerable<Core.Schema.DatabaseCatalog> Databases => Data?.Databases.All.Select(session.CatalogOf) ?? [];
+
+    public void RequireListed(string? database)
+    {
+        Data?.Databases.RequireOpen(name => (database is null || name.Value == database) && Sight.Sees(name));
+        if (database is null && Data?.Databases.IsJoining() == true) throw Core.Positions.ReplicaErrors.Joining();
+    }
 
     public Core.Sql.Planning.RowSource? InformationSchema(Core.Sql.Syntax.TableSource source) => settings.InformationSchema?.Invoke(source, this);
 

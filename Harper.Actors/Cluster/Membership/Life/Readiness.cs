@@ -1,5 +1,7 @@
 using Harper.Actors.Databases;
 using Harper.Actors.Peers;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Positions;
 
 namespace Harper.Actors.Membership;
@@ -48,6 +50,25 @@ internal sealed class Readiness(Func<string?> backlog, TimeProvider time)
         if (databases.All.Any(database => !database.Replica().Allows(ReplicaUse.Read))) return "has an incomplete replica of a database";
         if (databases.All.Any(database => database.RefusesWrites is not null)) return "cannot write to its disk";
         return parts.HasExpiredCertificate() ? "has an expired certificate" : null;
+    }
+
+    /// <summary>Whether an empty node has not heard from its cluster yet. A peer announces its databases before it sends any row of <c>system</c>.</summary>
+    public static bool AwaitsDatabases(LifeParts parts, LifeFacts facts)
+    {
+        var databases = parts.Databases;
+        if (!databases.IsNewToCluster(parts.Self)) return false;
+        if (databases.All.Any(database => !database.Name.IsSystem && database.Engine.Positions.HasHistory)) return false;
+        return facts.SeeksCluster || parts.View.Current.Plan.Peers.Values.Any(IsAwaited);
+
+        bool IsAwaited(PeerPlan peer)
+        {
+            if (peer.IsLeaf || !peer.Dialled.Any(link => link.Database.IsSystem)) return false;
+            var status = parts.Board.Find(peer.Peer)?.Databases.GetValueOrDefault(DatabaseName.System.Value);
+
+            // A route may name a node that has never started, whereas a record proves that the cluster exists.
+            if (peer is not { Record: not null, Route: null }) return !facts.HasCaughtUp && status is not { Connected: false, LastError: not null };
+            return !facts.HasCaughtUp || status is not ({ Connected: true } or { LastError.IsRefusal: true });
+        }
     }
 
     private static bool IsShutOut(PeerBoard peers)

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using Harper.Actors.Databases;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 
@@ -22,6 +24,9 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
     /// <param name="Error">Null: the database and its tables are there.</param>
     public sealed record Made(DatabaseName Database, Exception? Error);
 
+    /// <summary>The peer says which databases have rows. Harper nodes and releases before 0.5.0 do not.</summary>
+    public bool ReportsRows { get; set; }
+
     public void Ensure(ReceivingEffect.EnsureElsewhere announced)
     {
         var (name, tables) = (announced.Database, announced.Tables);
@@ -38,12 +43,12 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
         }
 
         var edits = SchemaAnnouncement.Edits(catalog, name, tables.Where(table => filter.Allows(table.Table)));
-        var isNew = services.Databases.Find(name)?.Engine.Positions is null or { HasHistory: false, Through.IsEmpty: true, Missing: null };
-        var lacksRows = announced.HasRows && isNew && tables.Any(table => filter.Allows(table.Table));
-        if (edits.IsEmpty && !lacksRows) return;
+        var gap = tables.Any(table => filter.Allows(table.Table)) ? GapShownBy(announced) : null;
+        if (edits.IsEmpty && gap is null) return;
         _making.Add(name);
-        MakeAsync(name, edits, lacksRows)
-            .PipeTo(connection, success: () => new Made(name, null), failure: error => new Made(name, error.GetBaseException()));
+        var making = MakeAsync(name, edits, gap);
+        if (services.Databases is DatabaseDirectory directory) making = directory.Discovery.IncludeAsync(making);
+        making.PipeTo(connection, success: () => new Made(name, null), failure: error => new Made(name, error.GetBaseException()));
     }
 
     /// <summary>Looks again at the tables that might not flow when they were announced.</summary>
@@ -58,6 +63,16 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
         if (made.Error is { } error) log.Warning(error, "Could not make {Database} as {Peer} announces it", made.Database, peer);
     }
 
+    private PositionUpdate? GapShownBy(ReceivingEffect.EnsureElsewhere announced)
+    {
+        var positions = services.Databases.Find(announced.Database)?.Engine.Positions;
+        if (positions is { HasHistory: true } or { Through.IsEmpty: false } or { Missing.Cause: > MissingCause.Behind }) return null;
+        if (announced.HasRows) return new PositionUpdate.RowsElsewhere();
+
+        // A database that the peer announces after the join has just been created.
+        return !ReportsRows && services.Databases.IsNewToCluster(services.Self) ? new PositionUpdate.BacklogFound() : null;
+    }
+
     private bool IsOneTooMany(DatabaseName name)
     {
         var most = services.Settings.AnnouncedDatabases;
@@ -68,12 +83,12 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
         return true;
     }
 
-    private async Task MakeAsync(DatabaseName name, ImmutableArray<SchemaEdit> edits, bool lacksRows)
+    private async Task MakeAsync(DatabaseName name, ImmutableArray<SchemaEdit> edits, PositionUpdate? gap)
     {
         var (database, _) = await services.Databases.CreateAsync(name).ConfigureAwait(false);
 
         // No client may find the tables before the replica knows that they are incomplete.
-        if (lacksRows) await database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.RowsElsewhere()])).ConfigureAwait(false);
+        if (gap is not null) await database.CommitAsync(new CommitRequest.Positions([gap])).ConfigureAwait(false);
         if (!edits.IsEmpty) await database.CommitAsync(new CommitRequest.Schema(edits)).ConfigureAwait(false);
     }
 }

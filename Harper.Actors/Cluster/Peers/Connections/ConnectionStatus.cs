@@ -73,6 +73,12 @@ public sealed record ConnectionStatus
     /// <summary>The peer has shown that it has no backlog. A new connection has shown nothing yet.</summary>
     internal bool IsLevel { get; init; }
 
+    /// <summary>Some of what the peer had logged at the handshake is not applied yet.</summary>
+    internal bool HasBacklog { get; init; }
+
+    /// <summary>The peer has said that it does not have the database.</summary>
+    internal bool AwaitsDatabase { get; init; }
+
     public long PendingTransactions { get; init; }
 
     public long PendingBytes { get; init; }

@@ -66,6 +66,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private readonly List<ReceivingEffect.Apply> _toApply = [];
     private readonly IncomingLink _link;
     private readonly LinkWindow _window;
+    private FirstBacklog? _backlog;
     private LinkWish _wished;
     private bool _hasRequested;
     private ReceivingState _state;
@@ -82,6 +83,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         var settings = services.Settings;
         _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
         _announced = new AnnouncedDatabases(services, connection.Peer, Self, Context.Parent, _log);
+        _backlog = FirstBacklog.Of(connection, services.Self);
         _credit = new ByteCreditMeter(settings.InboundBytes);
         _link = new IncomingLink(connection.Link ?? new PeerLink(), connection.Database.Name, settings.Compression, services.Budget);
         _window = new LinkWindow(settings.FarWindowBytes);
@@ -164,6 +166,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         var (next, effects) = _state.On(happened, Moment());
         _state = next;
         foreach (var effect in effects) Run(effect);
+        if (_backlog?.Follow(next, _toApply) == false) _backlog = null;
         FlushApply();
         if (before.Phase != next.Phase || next.Owed is not null) _shell.Timers?.Stir();
         if (before.Phase != next.Phase || before.IsFlowing != next.IsFlowing) Tell();
@@ -174,6 +177,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     {
         if (_state.ProgressAt > 0) On(ReceivingEvent.Tick.Instance);
         var now = _services.Clock.NowMs;
+        if (_connection.Database.Replica().AwaitsBacklog) return false;
         return _state.Rests(now) && ReceivingStatus.Lag(_state, now) == 0 && ReceivingStatus.IsLevel(_state, now);
     }, Tell);
 
@@ -190,7 +194,10 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
             case ReceivingEffect.AskTurn ask: _services.Coordinator.Tell(new SessionProtocol.AskTurn(ask.Copy)); break;
             case ReceivingEffect.PassTurn: _services.Coordinator.Tell(SessionProtocol.PassTurn.Instance); break;
             case ReceivingEffect.CopyEnded: _services.Coordinator.Tell(SessionProtocol.CopyEnded.Instance); break;
-            case ReceivingEffect.EnsureElsewhere elsewhere: _announced.Ensure(elsewhere); break;
+            case ReceivingEffect.EnsureElsewhere elsewhere:
+                _announced.ReportsRows = _state.Theirs?.Capabilities.Contains(WireCapabilities.Release5) == true;
+                _announced.Ensure(elsewhere);
+                break;
             case ReceivingEffect.RunOperation run: _shell.Operate(run.Request, Self); break;
             case ReceivingEffect.ContinueTrace told: _connection.Database.Meter?.Traces?.Announced(_connection.Database.Name, told.Trace); break;
             case ReceivingEffect.Alarm alarm:

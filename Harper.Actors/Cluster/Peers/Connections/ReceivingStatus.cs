@@ -45,6 +45,8 @@ internal static class ReceivingStatus
             CopyProgress = ProgressOf(state),
             LagMs = Lag(state, now),
             AwaitsBlobs = !state.Awaiting.IsEmpty,
+            AwaitsDatabase = state.AwaitsDatabase,
+            HasBacklog = HasBacklog(state, now),
             IsLevel = IsLevel(state, now),
             PendingTransactions = state.Pending,
             PendingBytes = state.PendingBytes,
@@ -74,6 +76,11 @@ internal static class ReceivingStatus
             ? progress with { Rows = manifest.RowsIn(offset), Bytes = offset, SnapshotBytes = manifest.Bytes }
             : progress;
     }
+
+    /// <summary>A long silence also ends a backlog, because the peer's clock may be ahead of its last log entry.</summary>
+    public static bool HasBacklog(ReceivingState state, double now) =>
+        state is { Transactions: > 0 } and not { Drained: true, Pending: 0 } && (state.Confirming.Durable ?? 0) < state.Theirs?.Head
+        && now - state.LastReceivedAt < state.Dialect.SilenceOfLevelPeer(state.Context.Deadlines);
 
     /// <inheritdoc cref="ConnectionStatus.IsLevel"/>
     public static bool IsLevel(ReceivingState state, double now)

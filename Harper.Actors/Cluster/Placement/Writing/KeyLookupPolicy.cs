@@ -47,7 +47,11 @@ internal sealed class KeyLookupPolicy(OtherNodes others) : WritePolicy
         }
 
         if ((!isAnswered || mayNeedValues) && database is DatabaseHandle { Grace: { } grace })
+        {
+            await grace.WaitForBacklogAsync(database, write.Cancellation).ConfigureAwait(false);
             await grace.WaitAsync([.. writes.Select(each => (database.Name, each.Table)).Distinct()], write.Cancellation).ConfigureAwait(false);
+        }
+
         return request with { ExistsOnPeer = exists };
     }
 

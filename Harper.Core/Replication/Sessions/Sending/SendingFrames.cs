@@ -1,4 +1,5 @@
 using Harper.Core.Edges;
+using Harper.Core.Identity;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
@@ -29,6 +30,9 @@ internal static class SendingFrames
         }
     }
 
+    /// <summary>The reason with which a node refuses a database that it does not replicate.</summary>
+    public static string NotReplicated(DatabaseName database) => $"Access to database \"{database}\" is not permitted";
+
     private static void OnName(SendingSteps step, ControlFrame.PeerName name)
     {
         if (step.State.Phase != SendingPhase.Naming) return;
@@ -41,7 +45,7 @@ internal static class SendingFrames
 
         if (!context.IsReplicated)
         {
-            step.Close(new SessionClose(ConnectionEndKind.Refused, SessionClose.Policy, $"Access to database \"{context.Database}\" is not permitted"));
+            step.Close(new SessionClose(ConnectionEndKind.Refused, SessionClose.Policy, NotReplicated(context.Database)));
             return;
         }
 

@@ -186,6 +186,8 @@ internal static class PositionResolution
             PositionUpdate.Restored when group.State.Name.IsSystem || positions.PeerIncarnations.IsEmpty => SetBack.Restored(positions),
             PositionUpdate.Restored => ReplicaTransitions.Mark(SetBack.Restored(positions), MissingCause.Restore),
             PositionUpdate.RowsElsewhere => ReplicaTransitions.OnRowsElsewhere(positions),
+            PositionUpdate.BacklogFound => ReplicaTransitions.Mark(positions, MissingCause.Behind),
+            PositionUpdate.BacklogApplied => ReplicaTransitions.OnCaughtUp(positions),
             PositionUpdate.RowsLost => ReplicaTransitions.Mark(positions, MissingCause.Repair),
             PositionUpdate.AcceptRows(null) => ReplicaTransitions.Accept(positions, isByOperator: true),
             PositionUpdate.AcceptRows(var seen) => seen == positions.Missing ? ReplicaTransitions.Accept(positions, isByOperator: false) : positions,

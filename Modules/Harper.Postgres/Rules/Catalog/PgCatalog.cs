@@ -200,10 +200,13 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         ?? Seen.Select(catalog => this.FindType(catalog.Database.Value, oid)).FirstOrDefault(type => type is not null);
 
     /// <summary>A role is not told whether a table exists that it cannot see.</summary>
-    public OperationError Missing(PgName[] path, int? at = null) =>
-        path is [{ Value: Own or Standard }, _] or [{ Value: ['p', 'g', '_', ..] }] ? PgError.NotServed($"the catalog table {path[^1]}", at: at)
-        : Sight.SuperUser ? PgError.Of("42P01", $"relation \"{string.Join('.', path)}\" does not exist", at)
-        : PgError.Of("42501", $"permission denied for table {string.Join('.', path)}, or it does not exist", at);
+    public OperationError Missing(PgName[] path, int? at = null)
+    {
+        if (path is [{ Value: Own or Standard }, _] or [{ Value: ['p', 'g', '_', ..] }]) return PgError.NotServed($"the catalog table {path[^1]}", at: at);
+        host.Node.RequireListed(null);
+        return Sight.SuperUser ? PgError.Of("42P01", $"relation \"{string.Join('.', path)}\" does not exist", at)
+            : PgError.Of("42501", $"permission denied for table {string.Join('.', path)}, or it does not exist", at);
+    }
 
     public bool IsVisible(PgRelation relation) =>
         relation is PgUserType.Relation composite ? IsVisible(composite.Owner.Type)
@@ -409,6 +412,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private List<T> Listed<T>(IEnumerable<T> objects) where T : PgObject
     {
+        // Drivers read the catalog when they connect, so only a dump depends on the other databases.
+        host.Node.RequireListed(IsForDump ? null : settings.Database);
         var listed = Databases.Union([Own, Standard]).ToHashSet();
         return [.. objects.Where(one => one.Home.Prefix is not "" || listed.Contains(one.Schema))];
     }
