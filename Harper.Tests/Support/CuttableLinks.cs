@@ -18,6 +18,7 @@ internal sealed class CuttableLinks : IAsyncDisposable
     private readonly ConcurrentDictionary<(string Low, string High), bool> _cut = new();
     private readonly ConcurrentDictionary<(string From, string To), TaskCompletionSource> _dropped = new();
     private readonly ConcurrentDictionary<Socket, bool> _forgotten = new();
+    private readonly ConcurrentDictionary<string, long> _resetAfter = new();
     private readonly List<Task> _running = [];
     private TaskCompletionSource _go = new();
     private long _left = long.MaxValue;
@@ -54,6 +55,9 @@ internal sealed class CuttableLinks : IAsyncDisposable
         foreach (var (socket, between) in _open)
             if (between == Pair(one, other)) _forgotten[socket] = true;
     }
+
+    /// <summary>Each connection of a node breaks once it has carried so many further bytes to that node.</summary>
+    public void ResetAfter(string address, long bytes) => _resetAfter[address] = bytes;
 
     public void Mend(string one, string other)
     {
@@ -134,10 +138,12 @@ internal sealed class CuttableLinks : IAsyncDisposable
     {
         var buffer = new byte[64 * 1024];
         var delayed = Task.CompletedTask;
+        var carried = 0L;
         try
         {
             while (await from.ReceiveAsync(buffer, _stopping.Token) is var count and > 0)
             {
+                if (_resetAfter.TryGetValue(direction.To, out var limit) && (carried += count) > limit) return;
                 if (Interlocked.Add(ref _left, -count) < 0 || _silenced == direction.From || _silenced == direction.To) await HeldAsync();
                 await PassAsync();
                 if (RoundTripMs > 0 || !delayed.IsCompletedSuccessfully) delayed = SendLateAsync(delayed, to, buffer[..count]);

@@ -107,6 +107,7 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
         var names = Names.ToHashSet();
         foreach (var gone in _members.Keys.Where(name => !names.Contains(name) && !isVoter(name)))
             if (_members.TryRemove(gone, out var member)) member.Link.Close();
+        foreach (var (_, member) in _members) member.Staged.DropIfUnused();
         foreach (var (socket, _) in _accepted.Where(each => parts.View.Current.Plan.Find(each.Value.Peer) is null))
             _ = socket.CloseAsync(new PeerClose(PeerClose.Policy, "Unauthorized"));
         return Task.WhenAll(names.Select(Of).Select(async member => member.Trouble = await member.Link.GreetAsync(DialPatience).ConfigureAwait(false)));
@@ -117,6 +118,13 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     {
         var line = new AnsweringLine(socket, (call, from, to) =>
         {
+            if (call == VoterCall.Stage)
+            {
+                to.Int(Of(peer).Staged.Add(from));
+                return Task.CompletedTask;
+            }
+
+            if (call == VoterCall.Staged) (call, from) = Of(peer).Staged.Assemble(from);
             if (call != VoterCall.Greet) return IsSetBack(peer) ? throw new VoterLinkException("its log was set back") : answer(call, from, to);
             Hear(peer, Standing.Read(from));
             StandingFor(peer).Write(to);
@@ -149,7 +157,16 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     }
 
     private Member Of(NodeName peer) => _members.GetValueOrDefault(peer)
-        ?? _members.GetOrAdd(peer, name => new Member(new VoterLink(() => DialAsync(name), line => GreetAsync(name, line))));
+        ?? _members.GetOrAdd(peer, NewMember);
+
+    private Member NewMember(NodeName peer)
+    {
+        var link = new VoterLink(() => DialAsync(peer), line => GreetAsync(peer, line))
+        {
+            AcceptsParts = () => parts.View.Versions.Cluster.Runs(peer, ClusterVersion.V050),
+        };
+        return new Member(link, new StagedPayload(parts.Sockets.MaxMessageBytes));
+    }
 
     /// <summary>An older edge cannot ask through a hub, so it counts like any member.</summary>
     private bool IsEdge(PeerPlan peer) => _members.GetValueOrDefault(peer.Peer) is { Trouble: null, Heard: { } heard } ? heard.Reach is { IsOuter: true }
@@ -234,9 +251,11 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
 
     private sealed record Survey(MembershipSnapshot Known, Reach Reach);
 
-    private sealed class Member(VoterLink link)
+    private sealed class Member(VoterLink link, StagedPayload staged)
     {
         public VoterLink Link { get; } = link;
+
+        public StagedPayload Staged { get; } = staged;
 
         public long Since { get; } = Stopwatch.GetTimestamp();
 

@@ -17,6 +17,12 @@ internal enum VoterCall : byte
     RequestTransfer = 8,
     PrepareTransfer = 9,
     Campaign = 10,
+
+    /// <summary>A part of a <see cref="StagedPayload"/>. This and the next are only for version 0.5.0 and later.</summary>
+    Stage = 11,
+
+    /// <summary>An <see cref="Append"/> or a <see cref="Snapshot"/> without its last bytes, which were staged.</summary>
+    Staged = 12,
 }
 
 /// <summary>The first byte of an answer.</summary>

@@ -30,6 +30,11 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
     /// <summary>The fastest of the recent greetings. Zero before the first.</summary>
     public double RoundTripMs => _greetingMs.Where(time => time > 0).DefaultIfEmpty().Min();
 
+    /// <summary>Whether the peer knows <see cref="VoterCall.Stage"/>.</summary>
+    public Func<bool> AcceptsParts { get; init; } = static () => false;
+
+    public LogTransfer Transfer => field ?? LazyInitializer.EnsureInitialized(ref field, () => new LogTransfer(this));
+
     public Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, TimeSpan patience, CancellationToken cancellation)
     {
         if (_line is { IsSuperseded: true }) _ = MendAsync(now: false);

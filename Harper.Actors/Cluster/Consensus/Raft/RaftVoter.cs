@@ -10,10 +10,10 @@ namespace Harper.Actors.Consensus;
 /// <summary>A voter as the library calls it: its messages travel over a <see cref="VoterLink"/>, and <see cref="RaftGroup"/> takes them there.</summary>
 internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> link) : IRaftClusterMember, IDisposable
 {
-    private const int MessageBytes = 1 << 20, ShortRoundBytes = 64 << 10;
+    private const int StreamBytes = LogTransfer.MessageBytes / 2, ShortRoundBytes = 64 << 10;
 
     /// <summary>An election waits for every voter, so a silent one must be given up before the election times out.</summary>
-    private static readonly TimeSpan VotePatience = TimeSpan.FromSeconds(1.2), AppendPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan VotePatience = TimeSpan.FromSeconds(1.2);
 
     private readonly Lock _lock = new(), _streaming = new();
     private IRaftClusterMember.ReplicationState _state;
@@ -85,17 +85,27 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
         where TList : IReadOnlyList<TEntry>
     {
         var left = new ArraySegment<LogEntry>((LogEntry[])(object)entries);
+        var transfer = link().Transfer;
+
+        // The library retries from its first entry, however many messages have arrived. The voter still checks the previous
+        // entry, and the last entry is always sent, because the result depends on its term.
+        if (transfer.IsReduced && _progress is var known && known.Term == term && known.Stored > prevLogIndex && left.Count > 1)
+        {
+            var stored = (int)Math.Min(known.Stored - prevLogIndex, left.Count - 1);
+            (left, prevLogIndex, prevLogTerm) = (left[stored..], prevLogIndex + stored, left[stored - 1].Term);
+        }
+
         while (true)
         {
-            var (count, bytes) = (0, 0);
-            while (count < left.Count && (count == 0 || bytes + left[count].Bytes.Length < MessageBytes)) bytes += left[count++].Bytes.Length + 16;
+            var (count, bytes, maxBytes) = (0, 0, transfer.BatchBytes);
+            while (count < left.Count && (count == 0 || bytes + left[count].Bytes.Length < maxBytes)) bytes += left[count++].Bytes.Length + 16;
             var part = left[..count];
             var began = Stopwatch.GetTimestamp();
             var sentAt = LeaderLease.Now;
             var answer = await CallAsync(
                 VoterCall.Append, bytes,
                 to => to.Long(term).Long(prevLogIndex).Long(prevLogTerm).Long(commitIndex).List(part, (each, entry) => entry.Write(each)),
-                token).ConfigureAwait(false);
+                token, payload: count == 1 ? part[0].Bytes : default).ConfigureAwait(false);
             var (theirs, result, last) = (answer.Long(), (HeartbeatResult)answer.Byte(), answer.Long());
             if (theirs <= term && result is HeartbeatResult.Replicated or HeartbeatResult.ReplicatedWithLeaderTerm)
             {
@@ -118,7 +128,7 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
         lock (_streaming)
         {
             var sent = _streamed.Term == term && _streamed.Stored is { IsCompleted: false } ? _streamed.Index : 0;
-            if (sent < index) _streamed = (term, index, StoreAsync(term, index, sent, MessageBytes / 2));
+            if (sent < index) _streamed = (term, index, StoreAsync(term, index, sent, StreamBytes));
             return _streamed.Stored!;
         }
     }
@@ -129,7 +139,7 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
         if (known.Term != term || index - known.Stored > QuickMajority.MostEntries) return false;
         var after = Math.Max(known.Stored, sent);
         if (group.Log.OfTerm(term, after, index) is not { } entries) return false;
-        if (entries.Sum(static entry => (long)entry.Bytes.Length) > mostBytes) return false;
+        if (entries.Sum(static entry => (long)entry.Bytes.Length) > Math.Min(mostBytes, link().Transfer.BatchBytes)) return false;
         Task sending = AppendEntriesAsync<LogEntry, LogEntry[]>(term, entries, after, term, group.Log.Committed, CancellationToken.None);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _progress is var now && now.Term == term && now.Stored >= index;
@@ -145,7 +155,8 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
         long term, IRaftLogEntry snapshot, long snapshotIndex, IDataTransferObject configuration, long configurationVersion, CancellationToken token)
     {
         var entry = (LogEntry)snapshot;
-        var answer = await CallAsync(VoterCall.Snapshot, entry.Bytes.Length, to => entry.Write(to.Long(term).Long(snapshotIndex)), token).ConfigureAwait(false);
+        var answer = await CallAsync(VoterCall.Snapshot, entry.Bytes.Length, to => entry.Write(to.Long(term).Long(snapshotIndex)), token, entry.Bytes)
+            .ConfigureAwait(false);
         var (theirs, isTaken) = (answer.Long(), answer.Flag());
         if (isTaken) group.Hurry();
         // The library would count a voter that has only the snapshot among those that have the entries of this round.
@@ -165,15 +176,18 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     {
     }
 
-    private async Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, CancellationToken token)
+    private async Task<Unpacker> CallAsync(
+        VoterCall call, int bytes, Func<Packer, Packer> write, CancellationToken token, ReadOnlyMemory<byte> payload = default)
     {
         var isVote = call is VoterCall.Vote or VoterCall.PreVote;
         if (isVote && group.StandsBack) throw new MemberUnavailableException(this, "this node has just resigned");
-        var patience = isVote ? VotePatience : AppendPatience + TimeSpan.FromSeconds(bytes / (4.0 * MessageBytes));
+        Packer Write(Packer to) => write(to.Id(group.Log.Life).Id(voter.Life).Id(group.Log.Group.Id));
         try
         {
-            return await link().CallAsync(call, bytes, to => write(to.Id(group.Log.Life).Id(voter.Life).Id(group.Log.Group.Id)), patience, token)
-                .ConfigureAwait(false);
+            var calling = isVote
+                ? link().CallAsync(call, bytes, Write, VotePatience, token)
+                : link().Transfer.SendAsync(call, bytes, payload, Write, token);
+            return await calling.ConfigureAwait(false);
         }
         catch (VoterLinkException failure)
         {

@@ -23,6 +23,9 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
 
     private readonly ConcurrentDictionary<NodeName, string> _failures = new();
 
+    /// <summary>Rows are then fetched in <see cref="RowBatches"/>. A client would rather ask another node.</summary>
+    public bool IsRebalancing { get; init; }
+
     /// <summary>Why rows stayed partial, beginning with the original's words (R-SHD-12).</summary>
     public OperationError Failure => new(502, _failures.IsEmpty
         ? $"A record of {table} is whole on no node that this one knows: 'residency_status' says more"
@@ -66,7 +69,7 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
             open.RemoveAll(each => !each.Loan.IsOpen || round >= each.Nodes.Length);
             if (open.Count == 0) return;
             var asked = open.GroupBy(each => each.Nodes[round], each => each.Loan).Where(group => !silent.Contains(group.Key)).ToList();
-            await Task.WhenAll(asked.Select(group => AskAsync(group.Key, group.ToDictionary(loan => loan.Key), patience, cancellation))).ConfigureAwait(false);
+            await Task.WhenAll(asked.Select(group => FetchAsync(group.Key, [.. group], patience, cancellation))).ConfigureAwait(false);
             silent.UnionWith(asked.Select(group => group.Key).Where(_failures.ContainsKey));
         }
     }
@@ -111,13 +114,19 @@ internal sealed class RowBorrowing(SpreadTable table, TableDefinition definition
         }
     }
 
-    private async Task AskAsync(NodeName node, Dictionary<RecordKey, RowLoan> loans, TimeSpan patience, CancellationToken cancellation)
+    private Task FetchAsync(NodeName node, List<RowLoan> loans, TimeSpan patience, CancellationToken cancellation) => IsRebalancing
+        ? table.Batches.TransferAsync(node, loans, loan => PartialRow.Weight(loan.Own.Value), batch => AskAsync(node, batch, patience, cancellation))
+        : AskAsync(node, loans, patience, cancellation);
+
+    private async Task<bool> AskAsync(NodeName node, List<RowLoan> batch, TimeSpan patience, CancellationToken cancellation)
     {
+        var loans = batch.ToDictionary(loan => loan.Key);
         var question = table.Question(HolderTopic.Rows) with { Keys = [.. loans.Keys] };
         var (rows, failure) = await table.AskAsync(node, question, bytes => HolderAnswer.ReadRows(bytes, question), patience, cancellation).ConfigureAwait(false);
         if (failure is null) _failures.TryRemove(node, out _);
         else _failures[node] = failure;
         foreach (var lent in rows ?? []) loans[lent.Key].Take(lent);
+        return failure is null;
     }
 
     /// <summary>Since the reader's snapshot, the record may have moved to this node, or may have been deleted and forgotten.</summary>

@@ -51,7 +51,8 @@ internal sealed class RowPlacing(SpreadTable table, TableDefinition definition, 
     {
         foreach (var item in _items) item.Choice = await table.ChooseAsync(definition, sharing, item.Key, item.Loan.Own, cancellation).ConfigureAwait(false);
         var lacking = _items.FindAll(IsLacking);
-        await new RowBorrowing(table, definition).SweepAsync(lacking.ConvertAll(item => item.Loan), sharing.Map, Patience, onlyPresent: true, cancellation).ConfigureAwait(false);
+        var borrowing = new RowBorrowing(table, definition) { IsRebalancing = true };
+        await borrowing.SweepAsync(lacking.ConvertAll(item => item.Loan), sharing.Map, Patience, onlyPresent: true, cancellation).ConfigureAwait(false);
 
         // An application needs the record only for a moment. The deciding attribute of a table's rule has to be stored.
         if (definition.Residency!.Rule.IsOfApplication)

@@ -67,6 +67,8 @@ internal sealed class SpreadTable(
 
     public StreamWaits Waits => field ?? LazyInitializer.EnsureInitialized(ref field, () => new StreamWaits(this));
 
+    public RowBatches Batches => field ?? LazyInitializer.EnsureInitialized(ref field, () => new RowBatches(this));
+
     public Placement Configured => configured;
 
     public IDatabaseHandle Database => database;

@@ -74,23 +74,20 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
     public async Task<List<Handling>> GiveAsync(NodeName node, List<(RecordKey Key, Row Row)> rows)
     {
         var done = new List<Handling>();
-        while (done.Count < rows.Count)
+        await routed.Table.Batches.TransferAsync(node, rows, each => BytesOf(each.Row), async batch =>
         {
-            var bytes = 0L;
-            ImmutableArray<(RecordKey Key, Row Row)> some =
-                [.. rows.Skip(done.Count).TakeWhile(each => (bytes += BytesOf(each.Row)) - BytesOf(each.Row) < SpreadTable.BatchBytes)];
-            if (node == Self)
-            {
-                done.AddRange(await KeeperAnswers.TakeAsync(routed, Layout, some, cancellation).ConfigureAwait(false));
-                continue;
-            }
+            var taken = await GiveBatchAsync(node, [.. batch]).ConfigureAwait(false);
+            done.AddRange(taken ?? []);
+            return taken is not null;
+        }).ConfigureAwait(false);
+        return [.. done, .. Enumerable.Repeat(Handling.Refused, rows.Count - done.Count)];
+    }
 
-            var body = HandOver.Write([.. some.Select(each => each.Key)], HandOver.Write(some.Select(each => each.Row)));
-            var taken = await AskToVouchAsync(node, HandOver.Take, body, answer => HandOver.ReadOutcomes(answer, some.Length)).ConfigureAwait(false);
-            done.AddRange(taken ?? new Handling[some.Length]);
-        }
-
-        return done;
+    private async Task<Handling[]?> GiveBatchAsync(NodeName node, ImmutableArray<(RecordKey Key, Row Row)> rows)
+    {
+        if (node == Self) return await KeeperAnswers.TakeAsync(routed, Layout, rows, cancellation).ConfigureAwait(false);
+        var body = HandOver.Write([.. rows.Select(each => each.Key)], HandOver.Write(rows.Select(each => each.Row)));
+        return await AskToVouchAsync(node, HandOver.Take, body, answer => HandOver.ReadOutcomes(answer, rows.Length)).ConfigureAwait(false);
     }
 
     private static long BytesOf(Row? row) => row is null ? 0 : row.Value.Values.Length + (32L * (row.Adds.Length + row.Patched.Length));
