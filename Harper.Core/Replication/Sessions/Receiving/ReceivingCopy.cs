@@ -136,6 +136,14 @@ internal static class ReceivingCopy
             step.Apply(new CommitRequest.CopyChunk([], cursor) { EmptyTable = table }, null);
     }
 
+    /// <summary>Counts a part of a long message, whose rows arrive only with its last part.</summary>
+    public static void OnPart(ReceivingSteps step, long bytes)
+    {
+        if (step.State is not { TakesRows: true, Copying.Cursor: { } cursor }) return;
+        step.Copying = step.Copying with { Cursor = cursor with { Bytes = cursor.Bytes + bytes } };
+        ReceivingFigures.OnRows(step, 0, bytes, 0, 0);
+    }
+
     public static void OnSnapshot(ReceivingSteps step, Snapshots.SnapshotProgress progress, long bytes)
     {
         var reached = new CopyBeginning(step.Moment.Now, progress.Manifest!.RowsIn(progress.Offset), progress.Offset);

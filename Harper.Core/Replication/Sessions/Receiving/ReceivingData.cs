@@ -22,6 +22,7 @@ internal static class ReceivingData
         step.Progressed();
         ReceivingFigures.OnData(step);
         ReceivingRequests.OnData(step);
+        if (transactions.IsEmpty) ReceivingCopy.OnPart(step, bytes);
         transactions = dialect.Translate(step, transactions);
         var share = transactions.IsEmpty ? 0 : bytes / transactions.Length;
         var rest = bytes - share * transactions.Length;
