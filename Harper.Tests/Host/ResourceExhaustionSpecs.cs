@@ -1,5 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using Harper.Core.Storage;
+using Harper.Storage.Rocks;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -12,31 +14,42 @@ public sealed class ResourceExhaustionSpecs
     private readonly string _address = $"{Loopback.TakePrefix()}.1";
 
     [Fact]
-    public async Task A_database_should_stay_readable_while_the_disk_has_too_little_space_to_reopen_it()
+    public void A_store_should_stay_readable_while_the_disk_has_too_little_space_to_reopen_it()
     {
-        const int rows = 55;
         using var disk = new SmallDisk(megabytes: 100);
-        await using var node = new HostProcess(_address, ("ROOTPATH", Path.Combine(disk.Path, "root"))) { Launcher = disk.Inside };
-        await node.StartAndWaitAsync();
-        await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
-        for (var id = 0; id < rows; id++) await node.CallAsync(Upsert(id, bytes: 100_000));
+        using var stores = new RocksStoreFactory(RocksSettings.Default);
+        using var store = stores.Open(Path.Combine(disk.PathFromOutside, "data"));
 
-        // The write fails inside the store. Deleting the ballast file then frees too little space for a flush.
+        // Each value fits into its write buffer, so reopening has to flush all of them.
+        var value = RandomNumberGenerator.GetBytes(6 << 20);
+        Family[] families = [Family.Rows, Family.Index, Family.Log, Family.Quarantine];
+        foreach (var family in families) Write(family);
         var filler = Path.Combine(disk.PathFromOutside, "filler");
-        var free = new DriveInfo(disk.PathFromOutside).AvailableFreeSpace;
-        await File.WriteAllBytesAsync(filler, new byte[free - (6 << 20)]);
-        Assert.Equal(507, (await node.RunAsync(Upsert(rows, bytes: 8_000_000))).Status);
+        File.WriteAllBytes(filler, new byte[new DriveInfo(disk.PathFromOutside).AvailableFreeSpace - (2 << 20)]);
 
-        var folder = Path.Combine(disk.PathFromOutside, "root", "database");
-        await Wait.UntilAsync(
-            () => Directory.EnumerateFiles(folder, "LOG.old*", SearchOption.AllDirectories).Any(), "the store is reopened");
-        var found = await node.CallAsync(new { operation = "sql", sql = "SELECT id FROM dog WHERE text <> ''" });
-        Assert.Equal(rows, found.GetArrayLength());
-        Assert.Equal(507, (await node.RunAsync(Upsert(rows, bytes: 10))).Status);
-        Assert.Contains("takes no writes", await OverviewAsync(node));
+        Assert.False(store.TryRecover());
+        Assert.All(families, AssertReadable);
+        Assert.True(store.ApproximateBytes(Family.Rows) >= value.Length);
+        Assert.Throws<StoreException>(() => Write(Family.Meta));
 
         File.Delete(filler);
-        await Wait.UntilAsync(async () => (await node.RunAsync(Upsert(rows, bytes: 10))).Status == 200, "writes resume");
+        Assert.True(store.TryRecover());
+        Write(Family.Meta);
+        Assert.All([.. families, Family.Meta], AssertReadable);
+
+        void Write(Family family)
+        {
+            using var batch = store.CreateBatch();
+            batch.Put(family, "key"u8, value);
+            store.Write(batch, sync: true);
+        }
+
+        void AssertReadable(Family family)
+        {
+            using var cursor = store.Cursor(family);
+            cursor.Seek([]);
+            Assert.True(cursor.Valid && cursor.Value.SequenceEqual(value));
+        }
     }
 
     [Fact]
@@ -53,7 +66,7 @@ public sealed class ResourceExhaustionSpecs
             await node.UntilLoggedAsync("takes no new connections");
 
             await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
-            await node.CallAsync(Upsert(1, bytes: 10));
+            await node.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 1 } } });
             Assert.Contains("is close to its limit of open files", await OverviewAsync(node));
         }
         finally
@@ -66,10 +79,4 @@ public sealed class ResourceExhaustionSpecs
 
     private static async Task<string> OverviewAsync(TestNode node) =>
         (await node.CallAsync(new { operation = "cluster_overview" })).GetRawText();
-
-    private static object Upsert(int id, int bytes)
-    {
-        var text = Convert.ToBase64String(RandomNumberGenerator.GetBytes(bytes));
-        return new { operation = "upsert", table = "dog", records = new[] { new { id, text } } };
-    }
 }
