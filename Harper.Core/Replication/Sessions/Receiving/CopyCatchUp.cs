@@ -25,6 +25,9 @@ internal static class CopyCatchUp
         var isSource = rest?.Source == step.Context.Peer;
         double? to = isSource && phase is ReceivingPhase.Requested or ReceivingPhase.Streaming ? rest!.Head : null;
         if (step.CatchUp.To != to) step.CatchUp = step.CatchUp with { To = to };
+
+        // The next copy from an idle source ends at the same position, and must be reported again.
+        if (step.CatchUp.Told is not null && (rest is null || phase == ReceivingPhase.Copying)) step.CatchUp = step.CatchUp with { Told = null };
         if (rest is null || phase != ReceivingPhase.Streaming || step.CatchUp.Told == rest.Head) return;
         if (isSource ? (step.Confirming.Durable ?? 0) < rest.Head : !rest.IsReachedBy(step.Moment.Positions.Through, step.Context.Self)) return;
         step.CatchUp = step.CatchUp with { Told = rest.Head };
