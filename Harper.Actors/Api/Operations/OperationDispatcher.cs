@@ -76,15 +76,16 @@ public sealed partial class OperationDispatcher(
     {
         var operation = fields.Text("operation")!;
         var entry = Catalog.TryFind(operation);
-        var running = DispatchAsync(operation, entry, fields, caller, origin, cancellation);
+        var running = DispatchAsync(operation, entry, fields, caller, origin, isRetry: false, cancellation);
         if (entry is null || !Audit.Records(entry.Name, fields)) return running;
         var api = origin == CallOrigin.Socket ? "replication" : "http";
         return Audit.RecordAsync(entry.Name, fields, caller.User, caller.Node is { } node ? new(api, node) : AuditSource.Of(api, remote), running);
     }
 
     private async Task<OperationAnswer> DispatchAsync(
-        string operation, OperationEntry? known, OperationFields fields, Caller caller, CallOrigin origin, CancellationToken cancellation)
+        string operation, OperationEntry? known, OperationFields fields, Caller caller, CallOrigin origin, bool isRetry, CancellationToken cancellation)
     {
+        var sender = caller;
         Interlocked.Increment(ref _inFlight);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
@@ -110,6 +111,12 @@ public sealed partial class OperationDispatcher(
                 : await LocalChange.MarkAsync(answer, call, forwarding, cancellation).ConfigureAwait(false);
             if (answer.AfterForwarding is { } check) await check().ConfigureAwait(false);
             return combined;
+        }
+        catch (OperationError error) when (!isRetry && origin != CallOrigin.Socket && ReplicaErrors.IsJoining(error))
+        {
+            // Released clients look for their table right after a join, and do not retry a 503.
+            await Reads.AwaitDatabasesAsync(cancellation).ConfigureAwait(false);
+            return await DispatchAsync(operation, known, fields, sender, origin, isRetry: true, cancellation).ConfigureAwait(false);
         }
         catch (OperationError error) when (log.IsEnabled(LogLevel.Information) && known is not null && ForLog(fields) != fields)
         {

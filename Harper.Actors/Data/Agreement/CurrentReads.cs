@@ -30,6 +30,10 @@ internal readonly struct CurrentReads(IDatabaseDirectory databases, AgreedTables
     public ValueTask AwaitReplicasAsync(List<(DatabaseName Database, TableName Table)>? named, CancellationToken cancellation) =>
         databases is DatabaseDirectory { Grace: { IsRunning: true } grace } ? grace.WaitAsync(named, cancellation) : default;
 
+    /// <inheritdoc cref="DatabaseDiscovery.WaitAsync"/>
+    public Task AwaitDatabasesAsync(CancellationToken cancellation) =>
+        databases is DatabaseDirectory directory ? directory.Discovery.WaitAsync(cancellation) : Task.CompletedTask;
+
     private bool NeedLeader(ReadMode mode) => agreed is not null && (mode == ReadMode.Current || (mode == ReadMode.Default && agreed.Leases.AreInUse));
 
     /// <exception cref="OperationError">503.</exception>

@@ -8,6 +8,9 @@ namespace Harper.Core.Positions;
 internal static class ReplicaErrors
 {
     private const string Incomplete = "is incomplete on this node";
+    private const string JoiningMessage = $"The list of databases {Incomplete}, which is joining its cluster: try again, or use another node";
+
+    public static bool IsJoining(OperationError error) => error.Message == JoiningMessage;
 
     /// <summary>Scripts and peers pass on only the text of an error.</summary>
     public static bool IsIn(string message) => message.Contains(Incomplete, StringComparison.Ordinal);
@@ -31,7 +34,7 @@ internal static class ReplicaErrors
     }
 
     public static OperationError Joining() =>
-        new OperationError(503, $"The list of databases {Incomplete}, which is joining its cluster: try again, or use another node")
+        new OperationError(503, JoiningMessage)
         {
             RetryAfterSeconds = 1,
         }.Unwritten();
