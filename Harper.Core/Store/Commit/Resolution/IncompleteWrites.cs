@@ -37,6 +37,8 @@ internal sealed class IncompleteWrites(CommitGroup group, CommitRequest.Local re
             return needsValues || mayBeDeleted ? Refusal() : null;
         }
 
+        // An edge sends a delete only if the row's values match its filter, so the tombstone of an absent row would never reach a hub.
+        needsValues |= write.Mode == WriteMode.Delete && IsSentByFilter(row);
         var needsExistence = write.Mode is WriteMode.Insert or WriteMode.Update || write.IsPartial || write.HasOddKey;
 
         // A stale replica that reaches no peer is in the position of any partitioned node.
@@ -46,6 +48,9 @@ internal sealed class IncompleteWrites(CommitGroup group, CommitRequest.Local re
         existsElsewhere = true;
         return null;
     }
+
+    private bool IsSentByFilter(PendingRow row) =>
+        group.Positions.RowFilters.Values.Any(filter => filter.Edge == group.State.Self && filter.Up.ContainsKey(row.Table.Name));
 
     private CommitResult.Rejected Refusal()
     {
