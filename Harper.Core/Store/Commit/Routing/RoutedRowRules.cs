@@ -59,7 +59,8 @@ internal sealed class RoutedRowRules : RowRules
         logged[^1] = RoutedShare.Noted(logged[^1], layout, before, row.Current, stamp.Origin == group.State.Self);
         if (changed && RoutedShare.Moves(layout, row.Key, before, row.Current)) row.Table.Keeping.MovedAfter = group.Head;
         if (changed && before is null && layout.IsScattered
-            && stamp.Version <= Math.Max(group.Now - LateMs, group.Positions.Through.GetValueOrDefault(stamp.Origin)))
+            && (stamp.Version <= Math.Max(group.Now - LateMs, group.Positions.Through.GetValueOrDefault(stamp.Origin))
+                || group.State.DroppedKeys.MayHaveHad(row.Table.Id, row.Key, stamp.Version)))
             row.Table.Keeping.RemadeAfter = group.Head;
         group.HasRoutedChanges = true;
 
@@ -110,7 +111,7 @@ internal sealed class RoutedRowRules : RowRules
     }
 
     public override void OnRemoved(CommitGroup group, PendingRow row) =>
-        group.State.DroppedKeys.Note(row.Table.Id, row.Key, group.State.Commits + 1, group.Now);
+        group.State.DroppedKeys.Note(row.Table.Id, row.Key, group.State.Commits + 1, group.Now, row.Stored?.Latest.Version ?? 0);
 
     public override bool HasEveryKey => false;
 

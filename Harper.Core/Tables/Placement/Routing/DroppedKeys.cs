@@ -13,11 +13,12 @@ internal sealed class DroppedKeys(long forgottenTo)
 
     private Dictionary<int, long> _newer = [], _older = [];
     private long _forgottenTo = forgottenTo, _olderTo = forgottenTo, _last = forgottenTo;
-    private double _newerSince;
+    private double _newerSince, _latestVersion;
 
-    public void Note(int table, RecordKey key, long commit, double now)
+    public void Note(int table, RecordKey key, long commit, double now, double version = 0)
     {
         Age(now);
+        _latestVersion = Math.Max(_latestVersion, Math.Max(now, version));
         _newer[HashCode.Combine(table, key)] = _last = commit;
     }
 
@@ -30,6 +31,10 @@ internal sealed class DroppedKeys(long forgottenTo)
         var hash = HashCode.Combine(table, key);
         return _forgottenTo > commits || _newer.GetValueOrDefault(hash) > commits || (_olderTo > commits && _older.GetValueOrDefault(hash) > commits);
     }
+
+    /// <summary>Whether the row has gone lately, and may have had this version or a newer one.</summary>
+    public bool MayHaveHad(int table, RecordKey key, double version) =>
+        version <= _latestVersion && HashCode.Combine(table, key) is var hash && (_newer.ContainsKey(hash) || _older.ContainsKey(hash));
 
     private void Age(double now)
     {
