@@ -61,8 +61,13 @@ internal static class EdgeSweep
 
         // No hub will speak again of a row that is another's under the present filter, and what came from some hub is safe there.
         var since = group.Positions.GivenWhole.Of(group.State.Self, sweep.Range.Table);
-        if (since == 0 || request.Filter.Down[sweep.Range.Table].StandingOf(row) != Standing.Foreign) since = double.PositiveInfinity;
-        return row.Stamps.All(stamp =>
-            stamp.Origin == group.State.Self ? stamp.Version <= own : stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin) || stamp.Version > since);
+        var standing = request.Filter.Down[sweep.Range.Table].StandingOf(row);
+        if (since == 0 || standing != Standing.Foreign) since = double.PositiveInfinity;
+
+        // Patches on top of another hub's delete do not match the filter, so this hub need not know that delete.
+        var isOnlyPatches = !row.Alive && standing == Standing.Unknown;
+        return row.Stamps.All(stamp => stamp.Origin == group.State.Self
+            ? stamp.Version <= own
+            : stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin) || stamp.Version > since || (isOnlyPatches && stamp == row.Base));
     }
 }
