@@ -3,13 +3,14 @@
 #
 #   ./test.sh            the first tier: the cheap specs, cluster specs of every subject, and three with real processes. At most seven minutes on two cores
 #   ./test.sh --slow     the rest: the costly specs, all generated histories, and the specs that start programs. Builds every project, with analyzers
-#   ./test.sh NAME...    all specs of a module (Mqtt, Bucket, Postgres) or of a folder of Harper.Tests, for example Sql or Core/Wire
+#   ./test.sh NAME...    all specs of a module (Mqtt, Bucket, Postgres, Migrate) or of a folder of Harper.Tests, for example Sql or Core/Wire
 #   ./test.sh --core     the pure core and the simulation
 #   ./test.sh --quick    only the specs that start no process; needs only the SDK
 #   ./test.sh --long 2m  all specs and the soaks, each of which goes on for about that long. The default is 1m
 #   ./test.sh --soak 10m the simulator on fresh seeds, for that long; needs only the SDK
 #   ./test.sh --seed 7   one history of the simulator, shrunk if it fails
 #   ./test.sh --races    in random order, and with messages between nodes delayed. HARPER_SHUFFLE=SEED repeats an order
+#   ./test.sh --build    only installs and builds what --slow needs. With HARPER_FULL_BUILD=1, every run uses that build
 #   ./test.sh -- ARGS    ARGS go to the test runner, for example -- --filter-class '*DialPlannerSpecs'
 #
 # These can be combined. Prints progress and the specs that failed, and ends with a line "N passed, N failed". A skipped spec counts as failed.
@@ -47,6 +48,7 @@ while [ $# -gt 0 ]; do case $1 in
   --core) tier=quick; choose Core; choose Simulation; shift;;
   --quick) tier=quick; shift;;
   --slow) tier=slow; shift;;
+  --build) tier=slow only_build=1; shift;;
   --long) export HARPER_LONG=1; shift; [[ ${1:-} != [0-9]* ]] || { budget "$1"; shift; };;
   --soak) budget "${2:-}"; simulate Fresh_seeds; shift 2;;
   --seed) export HARPER_SEED=${2:?--seed needs a seed}; simulate The_named_seeds; shift 2;;
@@ -129,7 +131,7 @@ build() {
   [ $tier != quick ] || { dotnet build "$project" "${options[@]}"; return; }
   install & local installing=$!
   ! needs kiota || dotnet tool restore >/dev/null || echo "the generator of clients could not be installed" >&2
-  if [[ ${#sources[@]} = 0 && $# = 0 ]]; then
+  if [[ -n ${HARPER_FULL_BUILD:-} || (${#sources[@]} = 0 && $# = 0) ]]; then
     # Such a run starts hundreds of processes, so compiling ahead pays.
     dotnet build harper.sln "${options[@]}" -p:RunAnalyzers=true -p:CompileAhead=true
   elif needs 'harper\.sln'; then
@@ -161,6 +163,7 @@ progress() {
 echo "Building"
 build "$@" || { echo "0 passed, 1 failed"; exit 1; }
 built=$SECONDS
+[ -z "${only_build:-}" ] || exit 0
 
 echo "Running the specs${HARPER_SHUFFLE:+ in the order HARPER_SHUFFLE=$HARPER_SHUFFLE}. Their whole output goes to $log"
 progress & reporter=$!

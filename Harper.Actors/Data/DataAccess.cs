@@ -57,6 +57,9 @@ public sealed class DataAccess(
     /// <summary>Whether the cluster version allows the features of a release (ADR 61).</summary>
     internal bool ClusterRuns(Version release) => spread?.Peers.ClusterVersion.IsAtLeast(release) ?? true;
 
+    /// <summary>Null on a node without a cluster.</summary>
+    internal Core.Membership.ClusterVersion? ClusterVersion => spread?.Peers.ClusterVersion;
+
     internal bool CanRenameInPlace(DatabaseName database) => spread?.Peers.CanRenameInPlace(database) ?? true;
 
     /// <inheritdoc cref="PublicRole"/>

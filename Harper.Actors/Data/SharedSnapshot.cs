@@ -32,6 +32,13 @@ internal sealed class SharedSnapshot : IDisposable
 
     public IReadView ViewOf(IDatabaseHandle database) => _views.GetValueOrDefault(database.Name) ?? (_views[database.Name] = database.OpenClientView());
 
+    /// <summary>Takes over a view of an earlier moment. Nothing may have been read yet.</summary>
+    public void Replace(IReadView view)
+    {
+        _views.GetValueOrDefault(view.Catalog.Database)?.Dispose();
+        _views[view.Catalog.Database] = view;
+    }
+
     public void Dispose()
     {
         if (Interlocked.Decrement(ref _sharers) > 0) return;

@@ -46,7 +46,7 @@ internal sealed class TableStage
     /// <param name="commit">Commits writes to the database for the caller.</param>
     public TableStage(DataAccess data, DatabaseName database, TableDeclaration table, Func<WriteList, Task> commit)
     {
-        if (!table.Placement.IsByCluster) throw OperationError.Bad(Exclusions.WordsOf(TableFeature.Rewriting, table.Name));
+        if (!table.Placement.HasAllRowsOnEachNode) throw OperationError.Bad(Exclusions.WordsOf(TableFeature.Rewriting, table.Name));
         (_writes, _database, _commit) = (data.Writes, data.Databases.Require(database, 404), commit);
         (_table, _name) = (table.Emptied(), HiddenTables.StageOf(table.Name, _writes.Agreed!.Parts.NewId()));
         (_key, _keyType) = (table.Key, table.Find(table.Key)?.Type.PlainType);
@@ -99,7 +99,7 @@ internal sealed class TableStage
     {
         if (!_exists)
         {
-            var staged = _table with { StagedAs = _name.Value, ForeignKeys = [], IsExported = false };
+            var staged = _table.AsStage(_name.Value);
             _batch.Insert(0, new SchemaRow(staged.RowKey, staged).ToWrite());
         }
 

@@ -36,12 +36,14 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         init
         {
             if ((field = value) is not { } agreed) return;
+            Pipeline.Add(agreed.LocalLocks);
             Pipeline.Add(agreed);
             Pipeline.Add(Sequences);
+            Pipeline.Add(new CompositeKeyUpserts());
         }
     }
 
-    internal ClusterSequences Sequences => field ??= new ClusterSequences(databases, Pipeline, NewList);
+    internal ClusterSequences Sequences => field ??= new ClusterSequences(databases, Pipeline, NewList, Agreed!.Sequences);
 
     /// <summary>Null: the node is part of no cluster, and the writer refuses writes to routed tables. It is set once, while the node is put together.</summary>
     internal SpreadTables? Spread

@@ -39,7 +39,9 @@ internal static class DamagedDatabase
     /// <exception cref="StoreException">No other node could give back what is lost.</exception>
     public static bool Mend(DatabaseName name, string folder, StoreException damage, NodeServices services, ILoggingAdapter log)
     {
-        log.Error("Database [{0}]: {1} What is left is taken over, peers are asked for the rest", name, damage.Message);
+        log.Error(
+            "Database [{0}]: {1} What is left is taken over, peers are asked for the rest: the node keeps the readable rows, and copies the others from a peer",
+            name, damage.Message);
         var hasPeers = !name.IsSystem;
         // The members are listed in this very database, so look into the mended files.
         Action<IOrderedStore>? look = name.IsSystem ? store => hasPeers = services.HasPeers(name, services.OpenEngine(name, store, services.Clock.NowMs)) : null;

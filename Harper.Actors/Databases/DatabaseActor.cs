@@ -10,6 +10,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Schema;
+using Harper.Core.Sessions;
 using Harper.Core.Storage;
 
 namespace Harper.Actors.Databases;
@@ -174,7 +175,8 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         _handle.NoteCompleteness();
         var parent = Context.Parent;
         store.Damaged += damage => parent.Tell(new DatabaseProtocol.Damaged(_name, damage));
-        if (engine.Positions.Head > 0) _gate?.Hold(_services.Clock.NowMs, "peers are asked whether they have own writes that are lost here");
+        if (engine.Positions.Head > 0)
+            _gate?.OnOpened(_services.Clock.NowMs, OwnWritesAsking.HoldsAtStart(engine.Catalog, engine.Positions, _services.Self));
         var tables = Context.ActorOf(TablesActor.Props(_handle, _services), NodePaths.Tables);
         _handle.SchemaChanged += database => tables.Tell(new TableProtocol.CatalogChanged(database.Engine.Catalog));
         _commit = Context.ActorOf(CommitActor.Props(engine, _queue, _tail, _handle, _services), NodePaths.Commit);

@@ -81,7 +81,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public IReadView OpenView() => engine.OpenView(clock.NowMs);
 
-    public LogStretch ReadLog(double after, int maxBytes) => tail.Read(after, maxBytes) ?? engine.ReadLog(after, maxBytes);
+    public LogStretch ReadLog(double after, int maxBytes) =>
+        (after < engine.Catalog.WithdrawnTo ? null : tail.Read(after, maxBytes)) ?? engine.ReadLog(after, maxBytes);
 
     public Task WaitForLogAsync(double after, CancellationToken cancellation) => tail.WaitAsync(after, cancellation);
 

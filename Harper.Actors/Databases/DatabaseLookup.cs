@@ -28,14 +28,21 @@ internal static class DatabaseLookup
     }
 
     public static TableDefinition Require(this IDatabaseHandle database, TableName table, int status) =>
-        database.Engine.Catalog.Find(table) ?? throw NoTable(database.Name, table, status);
+        database.Engine.Catalog.Find(table) ?? throw database.NoTable(table, status);
 
     /// <summary>An incomplete replica may not have received the table yet.</summary>
     public static OperationError NoTable(this IDatabaseHandle database, TableName table, int status) => database.Replica().Allows(ReplicaUse.Copy)
-        ? NoTable(database.Name, table, status)
+        ? new OperationError(status, $"Table '{database.Name}.{table}' does not exist")
         : ReplicaErrors.Unavailable(database.Name, database.Engine.Positions);
 
-    public static OperationError NoTable(DatabaseName database, TableName table, int status) => new(status, $"Table '{database}.{table}' does not exist");
+    /// <summary>For a caller that reports a missing database or table in its own words.</summary>
+    /// <exception cref="OperationError">503: the name may exist, although this node does not have it.</exception>
+    public static void ConfirmAbsence(this IDatabaseDirectory databases, string database, string? table)
+    {
+        var name = new DatabaseName(database);
+        var error = table is not null && databases.Find(name) is { } open ? open.NoTable(new TableName(table), 404) : databases.NoDatabase(name, 404);
+        if (error.Status == 503) throw error;
+    }
 
     public static void RefuseSystem(DatabaseName database)
     {

@@ -83,6 +83,10 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     List<byte[]> IDatabaseEngine.ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => Reading(() => engine.ReadConflicts(tables, id, limit));
 
+    List<(int Table, double? EndsAt)> IDatabaseEngine.ListOverwrittenRows() => Reading(engine.ListOverwrittenRows);
+
+    Dictionary<string, Core.Constraints.ReservedValues> IDatabaseEngine.ReadSequenceRanges() => Reading(engine.ReadSequenceRanges);
+
     Core.Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => engine.NotesOf(table);
 
     Guid IDatabaseEngine.NewGuid() => engine.NewGuid();

@@ -39,6 +39,9 @@ public sealed class CertificateFeature
 
     internal IEnumerable<string> Alarms() => View.Current?.Alarms(_parts.Now()) ?? [];
 
+    /// <summary>These do not fail the readiness probe: nodes often share one certificate for clients, and would all leave the load balancer at once.</summary>
+    internal IEnumerable<ExpiringCertificate> Expiring() => View.Current is { } snapshot ? ExpiringCertificate.In(snapshot, _parts.Settings, _parts.Now()) : [];
+
     public Props Props(NodeServices services) => CertificateAuthoritiesActor.Props(_parts, services.Databases);
 
     public IOperationFamily CreateOperations() => new CertificateOperations(Client, _parts.Settings.IsReachedSecurely, _parts.Now);

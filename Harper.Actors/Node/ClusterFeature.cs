@@ -269,6 +269,7 @@ public sealed class ClusterFeature
             WriteSections = writer => _sections?.Invoke(writer),
             WriteConsensus = Consensus.WriteStatus,
             CertificateAlarms = () => _parts.Certificates?.Alarms() ?? [],
+            ExpiringCertificates = () => _parts.Certificates?.Expiring() ?? [],
             Clocks = _clocks, OtherAlarms = () => _alarms.SelectMany(source => source()),
         };
 

@@ -28,6 +28,8 @@ public static class NodePaths
     internal const string CatchUp = "catch-up";
     internal const string Accounts = "accounts";
     internal const string SignIn = "sign-in";
+
+    internal const string Violations = "violations";
     internal const string Restarts = "restarts";
 
     /// <summary>Turns the name of a database, a table or a node into an actor name.</summary>

@@ -40,6 +40,8 @@ internal static class BenchCommands
         root.Subcommands.Add(Runs(AgreedCommand.Create(), AgreedCommand.Execute));
         root.Subcommands.Add(Runs(RegionsCommand.Create(), RegionsCommand.Execute));
         root.Subcommands.Add(Runs(PgbenchCommand.Create(), PgbenchCommand.Execute));
+        root.Subcommands.Add(Runs(MigrateCommand.Create(), MigrateCommand.Execute));
+        root.Subcommands.Add(Runs(ActiveActiveCommand.Create(), ActiveActiveCommand.Execute));
         root.Subcommands.Add(Runs(HandoverCommand.Create(), HandoverCommand.Execute));
         root.Subcommands.Add(Runs(ScaleCommand.Create(), ScaleCommand.Execute));
         root.Subcommands.Add(Runs(LargeTableCommand.Create(), LargeTableCommand.Execute));

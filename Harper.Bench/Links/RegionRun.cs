@@ -8,16 +8,21 @@ namespace Harper.Bench.Links;
 /// <summary>Three nodes with the tables of a shop, which reach each other through relays that delay.</summary>
 internal sealed class RegionRun : IDisposable
 {
-    private const int Port = 5432, Reads = 10, Writers = 8;
+    public const int Port = 5432;
 
-    private const string Schema = """
+    private const int Reads = 10, Writers = 8;
+
+    public const string CheckoutSchema = """
         CREATE TABLE customer (id int PRIMARY KEY, balance int);
         CREATE TABLE product (id int PRIMARY KEY, price int, stock int);
-        CREATE TABLE country (id int PRIMARY KEY, name text) WITH (read_leases = true);
         CREATE TABLE purchase (id serial PRIMARY KEY, customer int REFERENCES customer, total int);
         CREATE TABLE line (id serial PRIMARY KEY, purchase int REFERENCES purchase, product int REFERENCES product);
         INSERT INTO customer SELECT g, 0 FROM generate_series(1, 10) g;
         INSERT INTO product SELECT g, 5, 1000000 FROM generate_series(1, 10) g;
+        """;
+
+    private const string Schema = CheckoutSchema + """
+        CREATE TABLE country (id int PRIMARY KEY, name text) WITH (read_leases = true);
         INSERT INTO country SELECT g, 'name' FROM generate_series(1, 10) g
         """;
 
@@ -115,7 +120,7 @@ internal sealed class RegionRun : IDisposable
         for (var id = 1; id <= Reads; id++) read(id);
     }
 
-    private static void Checkout(Client client)
+    public static void Checkout(Client client)
     {
         client.Sql("BEGIN");
         client.Sql("SELECT balance FROM customer WHERE id = 1 FOR UPDATE");

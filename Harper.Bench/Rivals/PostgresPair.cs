@@ -39,7 +39,7 @@ internal class PostgresPair(SystemUnderTest system, string parent) : SqlPair(par
         };
     }
 
-    protected static string SourceOf(int node) => $"host={Addresses[node]} port={Port} user=postgres dbname=postgres";
+    public string SourceOf(int node) => $"host={Addresses[node]} port={Port} user=postgres dbname=postgres";
 
     protected override void SetUp()
     {

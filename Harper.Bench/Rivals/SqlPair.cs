@@ -10,7 +10,6 @@ namespace Harper.Bench.Rivals;
 /// <param name="stopSignal">The signal on which a server stops in order without waiting for its clients.</param>
 internal abstract class SqlPair(string parent, string stopSignal) : IContender
 {
-    protected static readonly string[] Addresses = ["127.0.0.51", "127.0.0.52"];
     protected static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
 
     private readonly Stack<Process> _servers = new();
@@ -19,6 +18,13 @@ internal abstract class SqlPair(string parent, string stopSignal) : IContender
     private int _tables;
 
     public double CpuSeconds => _servers.Sum(server => ProcessUsage.CpuSecondsWithChildren(server.Id));
+
+    public IEnumerable<int> ProcessIds => _servers.Select(server => server.Id);
+
+    /// <summary>The first three numbers of the servers' addresses.</summary>
+    public string Prefix { get; init; } = "127.0.0";
+
+    protected string[] Addresses => [$"{Prefix}.51", $"{Prefix}.52"];
 
     protected string Folder { get; } = Directory.CreateDirectory(Path.Combine(parent, "run-" + Guid.NewGuid().ToString("N")[..8])).FullName;
 

@@ -31,16 +31,16 @@ internal sealed partial class Pgbench(string programs)
 {
     public const string DefaultSteps = "dtgvp";
 
-    private const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
+    public const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
         + "SELECT sum(tbalance) FROM pgbench_tellers UNION ALL SELECT sum(bbalance) FROM pgbench_branches UNION ALL "
         + "SELECT sum(delta) FROM pgbench_history) sums";
 
     /// <param name="steps">The value of <c>--init-steps</c>.</param>
     /// <returns>How long it took.</returns>
-    public TimeSpan Fill(IBank bank, int scale, string steps = DefaultSteps)
+    public TimeSpan Fill(IBank bank, int scale, string steps = DefaultSteps, int node = 0)
     {
         var began = Stopwatch.GetTimestamp();
-        var output = Run("pgbench", "--initialize", "--quiet", $"--init-steps={steps}", $"--scale={scale}", bank.Connections[0]);
+        var output = Run("pgbench", "--initialize", "--quiet", $"--init-steps={steps}", $"--scale={scale}", bank.Connections[node]);
         return output.Contains("done in", StringComparison.Ordinal) ? Stopwatch.GetElapsedTime(began)
             : throw new BenchFailure($"pgbench -i failed: {output}");
     }

@@ -8,20 +8,22 @@ namespace Harper.Bench.Transfers;
 /// <summary>A primary, alone or with standbys. Commits wait for the disk of any one standby, as a quorum of three voters does.</summary>
 internal sealed class PostgresBank : IBank
 {
-    private const string Primary = "127.0.0.52";
     private const int Port = 5499;
 
     private readonly List<Process> _servers = [];
     private readonly string _programs, _folder;
 
-    public PostgresBank(SystemUnderTest system, string folder, int nodes = 3)
+    /// <param name="first">The last number of the primary's address.</param>
+    public PostgresBank(SystemUnderTest system, string folder, int nodes = 3, int first = 52, string walLevel = "replica")
     {
+        var primary = $"127.0.0.{first}";
+        Connections = [$"host={primary} port={Port} user=postgres sslmode=disable"];
         (_programs, _folder) = (Path.GetDirectoryName(system.Program)!, Directory.CreateDirectory(folder).FullName);
         if (Environment.IsPrivilegedProcess) Tool.Run("chown", "postgres", _folder);
-        Run("initdb", "-A", "trust", "-U", "postgres", "--locale=C", "-E", "UTF8", "-D", Path.Combine(_folder, Primary));
-        Serve(Primary, nodes == 1 ? [] : ["--synchronous_standby_names=ANY 1 (*)"]);
+        Run("initdb", "-A", "trust", "-U", "postgres", "--locale=C", "-E", "UTF8", "-D", Path.Combine(_folder, primary));
+        Serve(primary, $"--wal_level={walLevel}", $"--synchronous_standby_names={(nodes == 1 ? "" : "ANY 1 (*)")}");
         Wait.Until("the primary answers", TimeSpan.FromMinutes(1), () => Ask("SELECT 1") == "1", pauseMs: 100);
-        foreach (var standby in Enumerable.Range(53, nodes - 1).Select(number => $"127.0.0.{number}"))
+        foreach (var standby in Enumerable.Range(first + 1, nodes - 1).Select(number => $"127.0.0.{number}"))
         {
             Run("pg_basebackup", "--checkpoint=fast", "--write-recovery-conf", "-d", Connections[0], "-D", Path.Combine(_folder, standby));
             Serve(standby);
@@ -31,7 +33,7 @@ internal sealed class PostgresBank : IBank
         Wait.Until("the standbys follow", TimeSpan.FromMinutes(1), () => Ask(Following) == $"{nodes - 1}", pauseMs: 100);
     }
 
-    public IReadOnlyList<string> Connections { get; } = [$"host={Primary} port={Port} user=postgres sslmode=disable"];
+    public IReadOnlyList<string> Connections { get; }
 
     public IEnumerable<int> ProcessIds => _servers.Select(server => server.Id);
 

@@ -58,8 +58,26 @@ internal static class CertificatesCommand
                     $"This node presents {shown}, which it did not issue. A certificate from a peer is renewed automatically, "
                     + "or at once by add_node with force_signing. Replace one that you provided with add_certificate, or in its files.")
                     .ConfigureAwait(false);
+            var rows = await client.RunAsync(new { operation = "list_certificates" }, cancellation).ConfigureAwait(false);
+            foreach (var line in NotRenewed(rows, DateTimeOffset.UtcNow)) await output.WriteLineAsync(line).ConfigureAwait(false);
             return 0;
         });
+
+    /// <summary>The node's own certificates are new by now, so those that still end soon have another issuer.</summary>
+    private static IEnumerable<string> NotRenewed(JsonElement rows, DateTimeOffset now)
+    {
+        foreach (var row in rows.EnumerateArray())
+        {
+            var (name, validTo) = (row.GetProperty("name").ToString(), row.GetProperty("details").GetProperty("valid_to").ToString());
+            var left = LeftOf(validTo, now);
+            var isOwn = row.TryGetProperty("is_self_signed", out var made) && made.ValueKind == JsonValueKind.True;
+            if (isOwn || left >= Soon) continue;
+            var remedy = name.EndsWith("-replication", StringComparison.Ordinal)
+                ? "Run add_node with force_signing=true and the credentials of the peer that issued it."
+                : "Replace its files, or run 'harper add_certificate' with a new one.";
+            yield return $"Not renewed: {name} {(left < TimeSpan.Zero ? "expired" : "expires")} on {validTo}, and this node did not issue it. {remedy}";
+        }
+    }
 
     /// <summary>How long a certificate still holds, for people.</summary>
     internal static string Words(TimeSpan left) => left < TimeSpan.Zero

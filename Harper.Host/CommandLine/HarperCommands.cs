@@ -89,10 +89,11 @@ internal static class HarperCommands
 
     internal static RootCommand Create()
     {
-        var root = new RootCommand("Harper, a distributed database with HTTP and PostgreSQL APIs. Without a command, runs a node in the foreground.")
+        var root = new RootCommand("Harper, a distributed database with HTTP and PostgreSQL APIs. Without a command, runs a node in the foreground.\n"
+            + "To find slow SQL, query pg_stat_statements or open the console's Statements page. If EXPLAIN ANALYZE reads the whole table, add an index.")
         {
             Run(), StartCommand.Create(), Stop(), TokenCommand.Create(), ImportCommand.Create(), ExportCommand.Create(), SqlCommand.Create(),
-            LogsCommand.Create(), ServiceCommand.Create(),
+            LogsCommand.Create(), ServiceCommand.Create(), new MigrateCommand().Create(),
             Config(), Operation(), Actors(), Status(), Top(), Verify(), Resync(), Repair(), Backup(),
             new RestoreOptions().Create(), UndoCommand.Create(), Certificates(), RenewCerts(), Version(),
             Demo(),

@@ -132,6 +132,10 @@ internal sealed class NodeClient : IDisposable
         {
             throw new CommandFailure($"{_where} cannot be reached: {failure.InnerException?.Message ?? failure.Message}");
         }
+        catch (HttpRequestException failure) when (failure.InnerException is CommandFailure rejection)
+        {
+            throw new CommandFailure($"{_where} cannot be reached: {rejection.Message}");
+        }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
             // The socket that a killed node left behind refuses connections. For one that was removed a moment ago, the runtime reports an address that cannot
@@ -180,7 +184,13 @@ internal sealed class NodeClient : IDisposable
     {
         var address = new Uri($"{url.Scheme}://{url.Authority}");
         var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10) };
-        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, problems) => problems == SslPolicyErrors.None || !target.VerifiesTls;
+#pragma warning disable CA5359 // It rejects by throwing, because false would lose the reason.
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, problems) =>
+        {
+            if (problems == SslPolicyErrors.None || !target.VerifiesTls) return true;
+            throw new CommandFailure(RejectedCertificate.Explain(url.Host, certificate, chain, problems));
+        };
+#pragma warning restore CA5359
         return new NodeClient(Patient(handler, address), address.ToString(), address.ToString());
     }
 }

@@ -2,13 +2,14 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using CsvHelper;
 using Harper.Host.Components.Parts;
 
 namespace Harper.Host.CommandLine;
 
 /// <summary><c>harper sql</c>: runs statements one after the other, up to the first that fails, and shows their answers as tables.</summary>
-internal sealed class SqlCommand(NodeClient node, TextWriter output)
+internal sealed partial class SqlCommand(NodeClient node, TextWriter output)
 {
     /// <summary>More rows than these help nobody on a terminal.</summary>
     private const int MaxRowsOnTerminal = 1000;
@@ -93,12 +94,19 @@ internal sealed class SqlCommand(NodeClient node, TextWriter output)
                 if (Dialect is null) await (_note ??= new(node, Notes)).WriteIfDueAsync(call, cancellation).ConfigureAwait(false);
                 await RunAsync(call, cancellation).ConfigureAwait(false);
             }
-            catch (CommandFailure failure) when (statements.Count > 1)
+            catch (CommandFailure failure) when (statements.Count > 1 || NeedsPostgres(statement, failure))
             {
-                throw new CommandFailure($"statement {index + 1} of {statements.Count} failed, and those after it were not run: {failure.Message}");
+                var place = statements.Count > 1 ? $"statement {index + 1} of {statements.Count} failed, and those after it were not run: " : "";
+                var hint = NeedsPostgres(statement, failure) ? "\n  Hint: Harper's dialect has no DDL or transactions. Add --dialect postgres." : "";
+                throw new CommandFailure(place + failure.Message + hint);
             }
         }
     }
+
+    private static bool NeedsPostgres(string statement, CommandFailure failure) => failure.Status == 400 && DdlOrTransaction().IsMatch(statement);
+
+    [GeneratedRegex(@"^(\s|--.*\n)*(CREATE|ALTER|DROP|TRUNCATE|GRANT|REVOKE|BEGIN)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex DdlOrTransaction();
 
     private async Task RunAsync(Dictionary<string, object> call, CancellationToken cancellation)
     {

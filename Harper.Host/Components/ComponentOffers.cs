@@ -16,19 +16,29 @@ internal sealed class ComponentOffers(ComponentStore store, OtherNodes others, M
     /// <summary>How alarms name the deployments and drops of a component.</summary>
     public static string SubjectOf(string component) => $"the last change of component '{component}'";
 
-    public async Task<bool> OfferAsync(NodeName peer, CancellationToken cancellation)
+    public async Task<OfferResult> OfferAsync(NodeName peer, CancellationToken cancellation)
     {
         List<ComponentReport> there = [];
-        if (await ProblemOfAsync("its components", AskAsync).ConfigureAwait(false) is not null) return false;
-        var hasAll = true;
+        if (await ProblemOfAsync("its components", AskAsync).ConfigureAwait(false) is not null) return OfferResult.Failed;
+        var (hasFailed, isDeferred) = (false, false);
         foreach (var (name, state) in store.States)
         {
-            var lacks = state.Shared is { } shared && CatchUp.Lacks(there.Find(component => component.Name == name), shared);
+            var report = there.Find(component => component.Name == name);
+            var lacks = state.Shared is { } shared && CatchUp.Lacks(report, shared);
+
+            // A drop frees space, so it is sent to a full disk too.
+            if (lacks && state.Shared?.Version is not null && report is { AwaitsDisk: true, Problem: { } reason })
+            {
+                missed.Note(peer, SubjectOf(name), reason);
+                isDeferred = true;
+                continue;
+            }
+
             var problem = lacks ? await ProblemOfAsync(name, () => SendAsync(peer, name, state, cancellation)).ConfigureAwait(false) : null;
             missed.Note(peer, SubjectOf(name), problem);
-            hasAll &= problem is null;
+            hasFailed |= problem is not null;
         }
-        return hasAll;
+        return hasFailed ? OfferResult.Failed : isDeferred ? OfferResult.Deferred : OfferResult.Taken;
 
         async Task AskAsync() => there = await ComponentStatus.AskAsync(others, peer, cancellation).ConfigureAwait(false);
 

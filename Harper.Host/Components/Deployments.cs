@@ -34,6 +34,9 @@ internal sealed class Deployments(
     /// <summary>The components whose saved version has failed to load for a reason that may pass, such as a lost quorum or a full disk.</summary>
     private readonly ConcurrentDictionary<string, bool> _retries = new(StringComparer.Ordinal);
 
+    /// <summary>The deployments from peers that have failed here for such a reason. The peers send them again.</summary>
+    private readonly ConcurrentDictionary<string, (SharedVersion Version, string Problem)> _missed = new(StringComparer.Ordinal);
+
     private readonly Channel<bool> _retryDue = Channel.CreateBounded<bool>(1);
 
     /// <summary>Operations have changed files that were not loaded since.</summary>
@@ -42,6 +45,14 @@ internal sealed class Deployments(
     /// <summary>The component that is loaded anew at each save. Its copies are not synced, and link to its <c>node_modules</c> where they can.</summary>
     public string? Developed { get; init; }
 
+    public required Func<bool> RefusesWrites { get; init; }
+
+    /// <summary>
+    /// Whether a peer runs a component of which no version runs here yet. A version that this node rejects does not count, because it could take all other
+    /// nodes out of a load balancer for good.
+    /// </summary>
+    public bool LacksComponent => _missed.Keys.Any(name => WhyMissed(name) is not null && running.Find(name) is null);
+
     private double Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Null: no version of the component runs here.</summary>
@@ -49,14 +60,24 @@ internal sealed class Deployments(
 
     public List<ComponentReport> Report() =>
     [
-        .. from name in store.States.Keys.Union(_problems.Keys).Order(StringComparer.Ordinal)
+        .. from name in store.States.Keys.Union(_problems.Keys).Union(_missed.Keys).Order(StringComparer.Ordinal)
            let loaded = running.Find(name)
+           let missed = WhyMissed(name)
            select new ComponentReport(name)
            {
                Version = loaded is null ? null : store[name].Version, ChangedAt = store[name].ChangedAt, Shared = store[name].Shared,
-               Problem = _problems.GetValueOrDefault(name), Warnings = loaded?.Manifest.Warnings is [_, ..] warnings ? warnings : null,
+               Problem = _problems.GetValueOrDefault(name) ?? missed, Warnings = loaded?.Manifest.Warnings is [_, ..] warnings ? warnings : null,
+               AwaitsDisk = missed is not null && RefusesWrites() ? true : null,
            },
     ];
+
+    /// <summary>Notes a deployment that has failed at any step, because a full disk may not even take the unpacked files.</summary>
+    public void NoteFailure(ComponentChange change, Exception failure)
+    {
+        if (change.Given is not { } given || failure is OperationCanceledException) return;
+        if (IsTransient(failure)) _missed[change.Name] = (given, $"Version {given.Version} was not deployed: {failure.Message}");
+        else _missed.TryRemove(change.Name, out _);
+    }
 
     /// <summary>Makes the author's folder that of the developed component again, which a deployment or a drop has ended.</summary>
     public Task DevelopAsync(string folder, CancellationToken cancellation) => InTurnAsync("loading", Developed, () =>
@@ -71,6 +92,7 @@ internal sealed class Deployments(
     {
         var failures = new List<string>();
         _problems.Clear();
+        _missed.Clear();
         _edited.Clear();
         foreach (var name in store.Names())
         {
@@ -170,6 +192,10 @@ internal sealed class Deployments(
         _ => ReplicaErrors.IsIn(failure.Message),
     };
 
+    /// <summary>Failures are noted outside the turns, so another peer's attempt may have succeeded already.</summary>
+    private string? WhyMissed(string name) =>
+        _missed.TryGetValue(name, out var missed) && missed.Version.IsLaterThan(store[name].Shared) ? missed.Problem : null;
+
     private void ScheduleRetry(string name)
     {
         _retries[name] = true;
@@ -243,6 +269,7 @@ internal sealed class Deployments(
         _problems.TryRemove(name, out _);
         _edited.TryRemove(name, out _);
         _retries.TryRemove(name, out _);
+        _missed.TryRemove(name, out _);
         return await ProblemOfAsync(name, () => Task.Run(() => store.Publish(name))).ConfigureAwait(false) is { } problem
             ? _problems[name] = $"The change has taken effect, but {store.FolderOf(name)} does not show it: {problem}"
             : null;

@@ -29,6 +29,8 @@ internal static class AgreementComposition
         cluster.Consensus.WriteReadLeases = all.Leases.WriteStatus;
         cluster.Consensus.Leaving = all.Leases.StopAsync;
         cluster.AddAlarms(() => tables.Alarms(clock.NowMs));
+        all.Sequences = tables.Sequences;
+        cluster.AddAlarms(tables.Sequences.Alarms);
         return (tables, new MemberPositions(all));
     }
 }

@@ -71,6 +71,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         _deployments = new Deployments(config.NodeName, _store, loader, Running, schemas, trust, time, _log, () => _components!)
         {
             Developed = configLoader.Embedding?.Developed?.Name,
+            RefusesWrites = () => databases.All.Any(database => database.RefusesWrites is not null),
         };
         if (configLoader.Embedding?.Developed is { } developed) _store.UseOutside(developed.Name, developed.Folder);
         (_node, _data) = (node.Running, data);

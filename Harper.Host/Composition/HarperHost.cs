@@ -394,6 +394,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Stopping = _stopping.Token,
             Repeats = _sessions.Writes,
             Life = node.Cluster.Life,
+            LacksComponent = () => Deployments.LacksComponent,
             ServesConsole = Config.Get<bool>(ConfigCatalogue.WebConsole),
             Provider = Config.Authentication.Oidc?.ClientId is null ? null : authentication.Passes.Provider!.Keys,
             Metrics = new MetricsEndpoint(operations, node.Monitoring.Read),

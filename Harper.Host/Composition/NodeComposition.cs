@@ -101,7 +101,11 @@ internal sealed class NodeComposition
             var settings = NodeSettings.Create(system.Settings.Config).Within(memory);
             settings = settings with { Log = settings.Log with { FollowsDisk = !config.Values!.IsSet(ConfigCatalogue.AuditMaxSize) } };
             settings = settings with { VerifyBytesPerSecond = config.Get<long>(ConfigCatalogue.VerifyRate) };
-            var engine = EngineOf(config.Storage, settings, memory) with { Shard = config.Replication.Shard };
+            var engine = EngineOf(config.Storage, settings, memory) with
+            {
+                Shard = config.Replication.Shard,
+                PeersReadCounterRuns = () => cluster.View.Versions.Cluster.ReadsCounterRuns,
+            };
             var services = new NodeServices
             {
                 Self = self,

@@ -26,12 +26,18 @@ internal sealed class SecurityComposition : IDisposable
     {
         var replication = config.Replication;
         Membership = new MembershipView(ConfiguredMembership.Of(config));
+        (string Use, bool IsSecure)[] listeners =
+        [
+            ("operations", config.OperationsApi.SecurePort is not null), ("https", config.Http.SecurePort is not null),
+            ("postgres", config.Postgres.SecurePort is not null), ("mqtt", config.Mqtt.SecurePort is not null),
+        ];
         var settings = new CertificateSettings
         {
             Self = new NodeName(config.NodeName),
             Url = replication.Url,
             IsSecure = config.IsSecure,
             IsReachedSecurely = replication.SecurePort is not null,
+            ClientUses = [.. listeners.Where(listener => listener.IsSecure).Select(listener => listener.Use)],
             Configured = config.Certificates,
             EnableRootCas = replication.EnableRootCas,
             Timings = CertificateTimings.Create(Hocon = HoconOverlay.Create(config)),

@@ -19,6 +19,7 @@ internal sealed class DemoScript(DemoCluster cluster, IDemoScreen screen)
         await PublishAndHearAsync(cancellation);
         await KillAndCatchUpAsync(cancellation);
         await ConflictAsync(cancellation);
+        await new DemoShop(cluster, screen, Patience).RunAsync(cancellation);
     }
 
     private async Task StartAsync(CancellationToken cancellation)

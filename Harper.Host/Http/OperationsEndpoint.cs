@@ -35,6 +35,8 @@ internal sealed partial class OperationsEndpoint(
 
     public required NodeLife Life { get; init; }
 
+    public required Func<bool> LacksComponent { get; init; }
+
     /// <summary>Ends the subscriptions.</summary>
     public CancellationToken Stopping { get; init; }
 
@@ -107,7 +109,7 @@ internal sealed partial class OperationsEndpoint(
         var why = Life.Probe(context.Connection.RemoteIpAddress ?? IPAddress.None);
 
         // Earlier releases ignore the parameter, so a load balancer can use it throughout a rolling upgrade.
-        if (context.Request.Query.ContainsKey("strict")) why ??= Readiness.FaultOf(Life.Parts);
+        if (context.Request.Query.ContainsKey("strict")) why ??= Readiness.FaultOf(Life.Parts) ?? (LacksComponent() ? "lacks a deployed component" : null);
         return why is null ? HealthAsync(context, started) : TextAsync(context, 503, $"HarperDB is running, and {why}.", started);
     }
 

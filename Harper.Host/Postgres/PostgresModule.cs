@@ -1,6 +1,8 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using Harper.Actors.Node;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Conflicts;
 using Harper.Actors.Postgres;
 using Harper.Core.Commit;
 using Harper.Core.Constraints;
@@ -24,6 +26,7 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
     private readonly Lock _lock = new();
     private PostgresPorts? _ports = config.Postgres is (null, null) ? null : PortsOf(config);
     private DuplicateKeyCheck? _duplicates;
+    private ViolationMonitor? _violations;
 
     public ClusterSessions? Sessions { get; private set; }
 
@@ -40,10 +43,16 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
         node.Sql.InformationSchema = static (source, host) => CatalogTable.Standard(source, host);
         _duplicates = new DuplicateKeyCheck(node.Data.Databases);
         node.Cluster.AddAlarms(_duplicates.Alarms);
+        _violations = new ViolationMonitor(node.Data.Databases);
+        node.Cluster.AddAlarms(_violations.Alarms);
+        node.Monitoring.AddMetrics(_violations.AddTo);
+        node.Operations.Add(new ViolationOperations(node.Data));
 
         // A node without these ports still lists the sessions of others, and may lead, and so have their locks.
         Sessions = new ClusterSessions(node.Cluster.Others, node.Cluster.View, node.Data);
         node.Operations.Add(new SqlSessionOperations(Sessions));
+        node.Cluster.AddAlarms(() => Publishing(node).SelectMany(database => SlotMonitor.Alarms(database, Sessions.Self)));
+        node.Monitoring.AddMetrics(reading => Publishing(node).ForEach(database => SlotMonitor.AddTo(reading, database, Sessions.Self)));
         node.Sql.Postgres = (call, cancellation) => RunAsync(node, call, cancellation);
         _ports?.Register(node);
     }
@@ -51,12 +60,16 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
     public void Serve(ModuleContext node)
     {
         _duplicates?.StartIfDue();
+        _violations?.OnFirstUse(() => _ = node.Running.AdoptAsync(ViolationsActor.Props(_violations), NodePaths.Violations));
         _ports?.Serve(node, Sessions!);
     }
 
     public Task MoveClientsAsync(bool isLeaving) => _ports?.MoveClientsAsync() ?? Task.CompletedTask;
 
     public ValueTask DisconnectAsync() => _ports?.DisconnectAsync() ?? default;
+
+    private static List<Actors.Databases.IDatabaseHandle> Publishing(ModuleContext node) =>
+        [.. node.Data.Databases.All.Where(database => database.Engine.Positions.DecodingFloor is not null)];
 
     /// <summary>Compiled into its caller, this would load the library on every node.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Conflicts;
 using Harper.Actors.Operations.Status;
 using Harper.Actors.Postgres;
 using Harper.Core.Configuration;
@@ -78,6 +79,7 @@ internal sealed class PostgresPorts(HarperConfig config)
         {
             RightsOf = node.Authentication.RightsOf,
             FindUser = node.Authentication.Find,
+            Conflicts = new ConflictLists(data.Databases, node.Cluster.View, node.Cluster.Others),
             Roles = () => node.Users.ListRoles().Select(role => (role.Name, role.Allows)),
         });
     }

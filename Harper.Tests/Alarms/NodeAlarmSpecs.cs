@@ -152,6 +152,7 @@ public sealed class NodeAlarmSpecs
 
         await database.CommitAsync(new CommitRequest.Schema([drop]));
         await node.UntilRaisedAsync("'data.dog' was dropped or truncated");
+        Assert.Contains("or was rewritten", (await node.CallAsync(new { operation = "cluster_status" })).GetRawText());
     }
 
     private static async Task<RoutedCluster> StartPairAsync(TransportFaults? faults = null)

@@ -44,7 +44,7 @@ public sealed partial class RuledRoadShapeSpecs
         "RolePolicyCheck", "PendingRuleScope",
 
         // They compare the versions of rows, and give out none.
-        "PgIsolation", "WriteDependencies",
+        "PgIsolation", "SeenReplication", "WriteDependencies",
 
         // They only fix the moment of a view, and read through the caller's session.
         "PointSource", "StatementWriter",
@@ -55,11 +55,20 @@ public sealed partial class RuledRoadShapeSpecs
         // It writes only the catalog row of a database as the node, and refuses LISTEN to a caller under a rule.
         "SessionNotifications",
 
+        // WalSender refuses a caller under a rule, and a slot's snapshot is read through the caller's session.
+        "WalSender", "SlotStore", "SlotStatus", "LogicalDecoder",
+
+        // It looks only at the table names of quarantined changes.
+        "RewriteFences",
+
         // It reads no stored record, and commits nothing.
         "UnstoredRecord",
 
         // It reports only the names of indexes, to the operator.
         "DuplicateKeyCheck",
+
+        // The first only counts violations. The second tests each of their rows with the caller's session.
+        "ViolationChecker", "MergeReport",
 
         // They show only the types of columns.
         "SqlHost", "PgTable", "UploadOperations", "UploadSurvey",

@@ -17,6 +17,7 @@ public sealed partial class SourceShapeSpecs
         ["Harper.Storage.Rocks"] = ["Harper.Core", "RocksDB"],
         ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "DotNext.Net.Cluster", "Hyperion"],
         ["Modules/Harper.Bucket"] = [],
+        ["Modules/Harper.Migrate"] = ["Npgsql"],
         ["Modules/Harper.Mqtt"] = ["MQTTnet"],
         ["Modules/Harper.Postgres"] = ["Lucene.Net.Analysis.Common", "NodaTime"],
     };

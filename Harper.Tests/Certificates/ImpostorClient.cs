@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -17,13 +18,26 @@ namespace Harper.Tests.Certificates;
 /// </summary>
 internal sealed class ImpostorClient(byte[] certificate, AsymmetricKeyParameter key) : DefaultTlsClient(new BcTlsCrypto(new SecureRandom()))
 {
+    private static readonly TimeSpan BeforeDeadline = TimeSpan.FromSeconds(4);
+
     /// <summary>What it was told before it was hung up on; with "let in" in front when TLS came about.</summary>
     public static async Task<string> TryAsync(string address, byte[] certificate, AsymmetricKeyParameter key)
     {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = (int)Wait.Deadline.TotalMilliseconds };
-        await socket.ConnectAsync(IPAddress.Parse(address), 9933);
-        await using var stream = new NetworkStream(socket);
-        return await Task.Run(() => Speak(stream, new ImpostorClient(certificate, key)));
+        var said = "";
+        await Wait.UntilAsync(async () =>
+        {
+            var client = new ImpostorClient(certificate, key);
+            var began = Stopwatch.GetTimestamp();
+            using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            socket.ReceiveTimeout = (int)Wait.Deadline.TotalMilliseconds;
+            await socket.ConnectAsync(IPAddress.Parse(address), 9933);
+            await using var stream = new NetworkStream(socket);
+            said = await Task.Run(() => Speak(stream, client));
+
+            // On a busy machine the node may hang up at its handshake deadline, which says nothing about the certificate.
+            return said.StartsWith("let in ", StringComparison.Ordinal) || Stopwatch.GetElapsedTime(began) < BeforeDeadline;
+        }, "the node judges the handshake");
+        return said;
     }
 
     public override TlsAuthentication GetAuthentication() => new Shown(this);

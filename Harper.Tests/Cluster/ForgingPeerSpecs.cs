@@ -28,7 +28,8 @@ public sealed class ForgingPeerSpecs : ScriptedPeerSpecBase
         var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await liar.SendAsync(OriginalMessages.Message(now, now));
         await liar.UntilAsync<ControlFrame.CommittedUpdate>(update => update.Position == now);
-        await liar.UntilAsync<ControlFrame.SubscriptionRequest>(request => request.ExcludedNodes.Contains(new NodeName(B)));
+        if (liar.LastRequest?.ExcludedNodes.Contains(new NodeName(B)) != true)
+            await liar.UntilAsync<ControlFrame.SubscriptionRequest>(request => request.ExcludedNodes.Contains(new NodeName(B)));
         var incarnation = Positions(a).Incarnation;
 
         // Of its own, of the node that it speaks to, and of another: each from the year 9999.

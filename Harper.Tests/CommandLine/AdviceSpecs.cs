@@ -1,3 +1,4 @@
+using Harper.Core.Operations;
 using Harper.Host.CommandLine;
 using Harper.Tests.Components;
 using Harper.Tests.Support;
@@ -27,6 +28,21 @@ public sealed class AdviceSpecs
             Assert.True(code == 0, error);
             return output.Trim();
         }
+    }
+
+    [Fact, StartsProcesses]
+    public async Task The_command_in_the_hint_for_a_full_disk_should_trim_the_log()
+    {
+        await using var node = WithTls(1);
+        await node.StartAndWaitAsync();
+        await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
+        var hint = MessageHints.For("The disk with the database folder is full")!;
+        var command = hint.Split('\'').Single(part => part.StartsWith("harper ", StringComparison.Ordinal));
+        var line = command.Replace("DATABASE", "data", StringComparison.Ordinal).Replace("ANY_TABLE", "dog", StringComparison.Ordinal)
+            .Replace("$(date +%s000)", $"{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}", StringComparison.Ordinal);
+        var target = $"http://admin:{SecuredNode.Password}@{node.Address}:9925";
+        var (code, _, error) = await HarperCommand.RunAsync(node.Root, [.. line.Split(' ').Skip(1), "--target", target]);
+        Assert.True(code == 0, error);
     }
 
     [Fact]

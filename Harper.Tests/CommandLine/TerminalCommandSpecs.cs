@@ -52,6 +52,16 @@ public sealed class TerminalCommandSpecs(CommandNode fixture) : IClassFixture<Co
         Assert.Equal(words, string.Join(' ', known.Matching(text, text.Length).Words));
     }
 
+    [Theory]
+    [InlineData("create table bird (id int primary key)", true)]
+    [InlineData("SELECT 1; DROP TABLE bird", true)]
+    [InlineData("SELECT created FROM", false)]
+    public async Task A_statement_that_needs_the_PostgreSQL_dialect_should_name_its_option(string script, bool isNamed)
+    {
+        var (code, said) = await SqlAsync(script, width: null);
+        Assert.Equal((1, isNamed), (code, said.Contains("Add --dialect postgres", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task A_refusal_should_be_the_same_sentence_when_csv_is_asked_for()
     {

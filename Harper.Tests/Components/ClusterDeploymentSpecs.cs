@@ -79,6 +79,26 @@ public sealed class ClusterDeploymentSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_that_lacks_a_component_for_a_full_disk_should_not_be_strictly_ready_until_it_runs()
+    {
+        await _b.DoAsync(new { operation = "create_table", table = "any", primary_key = "id" });
+        await Wait.UntilAsync(IsReadyAsync, "the node is ready");
+        var database = (DatabaseHandle)_b.Host.Databases!.Find(DatabaseName.Data)!;
+        database.Refusal.Failure = "the disk is full";
+        var cats = new Application { ["schema.graphql"] = "type Cat @table(replicate: false) @export { id: ID @primaryKey }" };
+        Assert.Contains("the disk is full", await _a.TryAsync(cats.Deployment("cats", replicated: true)));
+        Assert.True(Assert.Single(_b.Host.Deployments.Report()).AwaitsDisk);
+        Assert.True(_b.Host.Deployments.LacksComponent);
+
+        database.Refusal.Failure = null;
+
+        await Wait.UntilAsync(IsReadyAsync, "the node is ready again");
+        Assert.Equal("200 []", await _b.AskAsync("/Cat/"));
+
+        async Task<bool> IsReadyAsync() => (await _b.AskAsync("/ready?strict", port: 9925)).StartsWith("200", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_roll_should_take_one_node_at_a_time_and_allow_no_second_one()
     {
         var job = await _a.DoAsync(Roll);

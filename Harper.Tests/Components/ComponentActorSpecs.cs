@@ -67,6 +67,20 @@ public sealed class ComponentActorSpecs : HarperTestKit
         Assert.Equal([1, 5, 21, 85, 341, 941, 1541, 1901], made);
     }
 
+    [Fact]
+    public void An_offer_that_waits_for_a_disk_should_be_repeated_without_backoff()
+    {
+        var (offer, made) = ((Offer?)null, 0);
+        for (var second = 0; second < 1000; second++)
+        {
+            offer = CatchUp.Look(offer, "one", second * 1000);
+            if (offer.Phase != OfferPhase.UnderWay) continue;
+            offer = CatchUp.After(offer, made == 0 ? OfferResult.Failed : second < 400 ? OfferResult.Deferred : OfferResult.Taken, second * 1000);
+            made = second;
+        }
+        Assert.Equal(401, made);
+    }
+
     [Theory]
     [InlineData("old young", "Idle", "Leading")]
     [InlineData("old young", "Claiming", "Claiming")]

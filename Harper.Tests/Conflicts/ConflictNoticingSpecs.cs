@@ -1,6 +1,7 @@
 using Harper.Core.Commit;
 using Harper.Core.Conflicts;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -153,11 +154,43 @@ public sealed class ConflictNoticingSpecs : IDisposable
         Assert.Empty(KeptConflicts.Read(_database.Store, new HashSet<int> { table }, null, 10));
     }
 
+    [Theory]
+    [InlineData("stream", true)]
+    [InlineData("copy", true)]
+    [InlineData("stream, and the log has the writes", false)]
+    [InlineData("stream, after a confirmation", false)]
+    [InlineData("copy that has the writes", false)]
+    public void With_local_constraints_the_loser_should_record_the_writes_that_its_log_cannot_send(string way, bool isRecorded)
+    {
+        using var site = new TestDatabase(withTable: false);
+        var table = Declaring.Table("dogs", "x", "y") with { Placement = TablePlacement.Ordinary with { LocalConstraints = true } };
+        var declared = Declaring.Changing(site.Engine.Catalog, schema => schema.With(table));
+        Assert.IsType<CommitResult.Written>(new Declaring(Guid.NewGuid()).Decide(site.Engine, site.Commit, site.Now, declared.Writes));
+        var shared = site.Now += 10;
+        site.Receive(A, shared, 0, Put("deleted", ("x", 0)), Put("updated", ("x", 0)), Put("merged", ("x", 0)));
+        site.Write(Insert("inserted", ("x", 1)), Update("deleted", ("x", 1)), Update("updated", ("x", 1)), Update("merged", ("x", 1)));
+        var head = site.Write(Update("inserted", ("y", 1))).Stamp.Version;
+        if (way != "stream, and the log has the writes") site.Commit(new CommitRequest.TrimLog(head));
+        if (way == "stream, after a confirmation") site.Commit(new CommitRequest.Positions([new PositionUpdate.Confirmed(A, head)]));
+
+        var later = new Stamp(site.Now += 10, A);
+        Change[] changes = [Remove("deleted"), Put("inserted", ("x", 2)), Patch("merged", ("y", 2)), Patch("updated", ("x", 2))];
+        var copy = new CopyCursor(A, Guid.NewGuid(), [new(TestDatabase.Self, way == "copy" ? 0 : head)], 0, null, default, 0, 0, Merging: true);
+        if (way.StartsWith("stream", StringComparison.Ordinal)) site.Receive(A, later.Version, shared, changes);
+        else site.Commit(new CommitRequest.CopyChunk([.. changes.Select(change => new CopiedChange(change, later))], copy));
+
+        string[] lost = ["id=deleted x=1 against Delete", "id=inserted x=1 y=1 against Put", "id=updated x=1 against Patch"];
+        var kept = KeptIn(site).Select(conflict => $"{Text(conflict.Lost.Value!.Value)} against {conflict.Won.Kind}").Order(StringComparer.Ordinal);
+        Assert.Equal(isRecorded ? lost : [], kept);
+    }
+
     /// <summary>The next transaction of a node whose writes are all older than those of this one.</summary>
     private void Late(params Change[] changes) => _database.Receive(A, _last + 1, _last++, changes);
 
     private void Compared(Change change, double version) => _database.Commit(new CommitRequest.MergeRows([new CopiedChange(change, new Stamp(version, A))], A));
 
-    private List<Conflict> Kept() =>
-        [.. KeptConflicts.Read(_database.Store, new HashSet<int> { _database.Table.Id }, null, int.MaxValue).Select(stored => ConflictCodec.Read(stored))];
+    private List<Conflict> Kept() => KeptIn(_database);
+
+    private static List<Conflict> KeptIn(TestDatabase database) =>
+        [.. KeptConflicts.Read(database.Store, new HashSet<int> { database.Table.Id }, null, int.MaxValue).Select(stored => ConflictCodec.Read(stored))];
 }

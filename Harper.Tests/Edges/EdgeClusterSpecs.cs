@@ -60,6 +60,88 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         foreach (var node in Nodes) await HasAsync(node, 1, 2, 4, 5, 6);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Slow]
+    public async Task An_edge_that_does_not_send_a_table_should_keep_its_writes_to_rows_that_leave(bool sendsAtFirst)
+    {
+        var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon","n":1},{"id":2,"store":"lisbon"}""");
+        object[] everything = [new { database = "system" }, new { database = "data" }];
+        object[] withoutOrders = [new { database = "system" }, new { database = "data", excludeTables = new[] { "orders" } }];
+        await SetDirectionsAsync("add_node", sendsAtFirst ? everything : withoutOrders);
+        await HasAsync(edge, 1, 2);
+        await Wait.UntilAsync(() => SendsOrders() == sendsAtFirst, "the hub has copied what the edge sends");
+        if (sendsAtFirst) await SetDirectionsAsync("update_node", withoutOrders);
+        await Wait.UntilAsync(() => !SendsOrders(), "the edge withholds the table");
+
+        await WriteAsync(edge, "update", """{"id":1,"n":7}""");
+        await WriteAsync(hub, "update", """{"id":1,"store":"porto"},{"id":2,"store":"porto"}""");
+        await Wait.UntilAsync(() => !edge.Has("orders", 2), "the row without a local write leaves");
+        Assert.True(edge.Has("orders", 1));
+
+        await edge.CallAsync(new { operation = "add_node", hostname = Hub });
+        var written = new { operation = "sql", sql = "SELECT id FROM data.orders WHERE n = 7 AND store = 'porto'" };
+        await Wait.UntilAsync(async () => (await hub.CallAsync(written)).GetArrayLength() == 1, "the hub receives the write once the filter is removed");
+
+        bool SendsOrders() => edge.Databases.Find(new("data"))!.Engine.Positions.Given.GetValueOrDefault(new(Hub))?.Allows(new("orders")) != false;
+
+        Task SetDirectionsAsync(string operation, object[] sendsTo) =>
+            edge.CallAsync(new { operation, hostname = Hub, authorization = Credentials, sendsTo, receivesFrom = Entries("lisbon") });
+    }
+
+    [Fact]
+    [Slow]
+    public async Task An_edge_should_keep_its_writes_to_rows_that_leave_if_only_the_hub_declines_the_table()
+    {
+        var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon","n":1},{"id":2,"store":"lisbon"}""");
+        object[] everything = [new { database = "system" }, new { database = "data" }];
+        object[] withoutOrders = [new { database = "system" }, new { database = "data", excludeTables = new[] { "orders" } }];
+        await SetRouteAsync(hub, Edge, Entries("lisbon"), withoutOrders);
+        await SetRouteAsync(edge, Hub, everything, Entries("lisbon"));
+        await HasAsync(edge, 1, 2);
+
+        await WriteAsync(edge, "update", """{"id":1,"n":7}""");
+        await WriteAsync(hub, "update", """{"id":1,"store":"porto"},{"id":2,"store":"porto"}""");
+        await Wait.UntilAsync(() => !edge.Has("orders", 2), "the row without a local write leaves");
+        Assert.True(edge.Has("orders", 1));
+        Assert.Equal((7, 1), (await FigureAsync(edge, 1), await FigureAsync(hub, 1)));
+
+        static Task SetRouteAsync(ClusterNode node, string host, object[] sendsTo, object[] receivesFrom) =>
+            node.CallAsync(new { operation = "cluster_set_routes", routes = new[] { new { host, sendsTo, receivesFrom } } });
+    }
+
+    [Theory]
+    [InlineData("yes")]
+    [InlineData("no")]
+    [Slow]
+    public async Task An_edge_should_send_an_earlier_local_write_with_its_next_write_to_a_row_that_the_hub_has_opened(string openAfterwards)
+    {
+        var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon","open":"no","n":1},{"id":2,"store":"lisbon","open":"yes","n":1}""");
+        object[] sendsTo = [new { database = "system" }, new { database = "data", edge = Edge, where = new { orders = new { open = "yes" } } }];
+        await edge.CallAsync(new { operation = "add_node", hostname = Hub, authorization = Credentials, sendsTo, receivesFrom = Entries("lisbon") });
+        await HasAsync(edge, 1, 2);
+        await WriteAsync(edge, "update", """{"id":1,"n":7},{"id":2,"n":7}""");
+        await Wait.UntilAsync(async () => await FigureAsync(hub, 2) == 7, "the write to the open row arrives");
+        Assert.Equal(1, await FigureAsync(hub, 1));
+
+        await WriteAsync(hub, "update", """{"id":1,"open":"yes"}""");
+        await Wait.UntilAsync(async () => await CountAsync(edge, "`open` = 'yes'") == 2, "the edge has the opened row");
+        await WriteAsync(edge, "update", $$"""{"id":1,"paid":1,"open":"{{openAfterwards}}"}""");
+        await Wait.UntilAsync(async () => (await hub.CallAsync(Query("id = 1"))).ToString().Contains("\"paid\":1"), "the second write arrives");
+        Assert.Equal(7, await FigureAsync(hub, 1));
+
+        static object Query(string condition) => new { operation = "sql", sql = $"SELECT * FROM data.orders WHERE {condition}" };
+
+        static async Task<int> CountAsync(ClusterNode node, string condition) => (await node.CallAsync(Query(condition))).GetArrayLength();
+    }
+
     [Fact]
     [Slow]
     public async Task A_peer_should_confirm_only_the_writes_that_it_gets()

@@ -33,7 +33,15 @@ public sealed class EdgePurgeSpecs : ClusterSpecBase
         Assert.True(HasRowOrTombstone(present));
 
         await hub.CallAsync(new { operation = "resume_link", hostname = away.Name });
-        await Wait.UntilAsync(() => !Nodes.Any(HasRowOrTombstone), "all nodes have purged the tombstone");
+        var lastCat = 1;
+        await Wait.UntilAsync(IsPurgedAsync, "all nodes have purged the tombstone");
+
+        // A node purges up to the end of its log. If a first copy has brought the tombstone, that takes a later write.
+        async Task<bool> IsPurgedAsync()
+        {
+            await hub.InsertAsync("cat", ++lastCat, "Tom");
+            return !Nodes.Any(HasRowOrTombstone);
+        }
     }
 
     private static bool HasRowOrTombstone(ClusterNode node)

@@ -15,6 +15,7 @@ using Harper.Core.Transactions;
 using Harper.Core.Values;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Core.Sessions;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Edges;
@@ -203,6 +204,37 @@ public sealed class EdgeRecoverySpecs
     }
 
     [Fact]
+    public void A_hub_should_quarantine_a_write_to_a_row_that_the_edge_has_just_given_away()
+    {
+        var (edge, hub) = (Open(Edge), Open(Hub));
+        edge.Commit([new CommitRequest.CopyComplete(CopyFrom(Hub), null)], Now);
+        Write(edge, Put(1, store: 1));
+        Write(edge, Patch(1, "store", 2));
+        Write(edge, Patch(1, "n", 7));
+        Write(edge, Put(2, store: 2));
+        Write(edge, Patch(2, "n", 7));
+
+        foreach (var entry in Stream(edge, Edge)) Take(hub, Edge, entry.Stamp, [.. entry.Changes.Select(logged => logged.Change)]);
+
+        Assert.Equal(("store=2", ""), (TextOf(hub, 1), TextOf(hub, 2)));
+        Assert.Equal(1, hub.Counts.QuarantinedTransactions);
+    }
+
+    [Fact]
+    public void An_edge_whose_filter_has_just_changed_should_keep_a_write_to_a_row_that_it_has_given_away()
+    {
+        var edge = Open(Edge);
+        Write(edge, Put(1, store: 1));
+        var left = Write(edge, Patch(1, "store", 2));
+        var kept = Write(edge, Patch(1, "n", 7));
+
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [new(new(Put(1, store: 2), left), Leaves: true)], null)], Now);
+
+        Assert.Equal("n=7 store=2", TextOf(edge, 1));
+        Assert.DoesNotContain(Stream(edge, Edge), entry => entry.Stamp == kept && !entry.Changes.IsEmpty);
+    }
+
+    [Fact]
     public void A_hub_should_send_an_edge_its_own_new_row_if_that_came_late_from_another_hub()
     {
         var (hub, stamp) = (Open(Hub), new Stamp(Now - 20, Edge));
@@ -233,6 +265,49 @@ public sealed class EdgeRecoverySpecs
         request = request with { Entries = request.Entries.Add(new SubscriptionEntry(Raft, Now - 10)) };
         var step = Sending(positions, Edge, catalog).On(new SendingEvent.FrameReceived(request), new SessionMoment(Now, positions, catalog), Now);
         Assert.Equal(copies, step.Effects.OfType<SendingEffect.Copy>().Any());
+    }
+
+    [Fact]
+    public void An_edge_should_keep_a_new_row_when_a_hub_repeats_its_rejection_of_an_earlier_one()
+    {
+        var edge = Open(Edge);
+        var rejected = Write(edge, Put(1, store: 2));
+        Write(edge, Put(1, store: 1));
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [new(new(Put(1, store: 2), rejected), Leaves: true)], null)], Now);
+        Assert.Equal("store=1", TextOf(edge, 1));
+    }
+
+    [Fact]
+    public void An_edge_should_serve_no_linearizable_read_of_a_row_that_has_the_columns_of_a_later_commit()
+    {
+        var hub = DatabaseEngine.Open(new MemoryStore(), DatabaseName.Data, Hub, EngineSettings.Default, Now, Guid.NewGuid);
+        var raft = new Declaring(Guid.Empty);
+        hub.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Edge, Filter)])], Now);
+        Decide([.. Declaring.Changing(hub.Catalog, schema => schema.With(Declaring.Table("t", "store", "n"))).Writes]);
+        Decide(Declaring.Put("t", "k", ("store", 2), ("n", 7)));
+        Decide(Declaring.Put("t", "k", ("store", 1)) with { Mode = WriteMode.Patch });
+        var entered = raft.Last;
+        Decide([.. Declaring.Changing(hub.Catalog, schema => schema.RenameColumn("t", "n", "m", text => text)).Writes]);
+
+        var (edge, row) = (Open(Edge), Stream(hub, Hub).Single(entry => !entry.RowStamps.IsDefault));
+        Bring(edge, Hub, null, [.. row.Changes.Zip(row.RowStamps, (logged, stamp) => new CopiedChange(logged.Change, stamp))]);
+        Take(edge, Hub, entered);
+        Assert.False(new ReplicaState(edge.Positions).Allows(ReplicaUse.ReadCurrent));
+        Take(edge, Hub, raft.Last);
+        Assert.True(new ReplicaState(edge.Positions).Allows(ReplicaUse.ReadCurrent));
+
+        void Decide(params LocalWrite[] writes) =>
+            Assert.IsType<CommitResult.Written>(raft.Decide(hub, request => hub.Commit([request], Now).Results[0], Now, writes));
+    }
+
+    [Fact]
+    public void An_edge_that_is_rolled_back_to_its_copy_of_an_empty_hub_should_get_all_rows()
+    {
+        var edge = Open(Edge);
+        edge.Commit([new CommitRequest.CopyComplete(CopyFrom(Hub) with { StartPosition = 0 }, null)], Now);
+        var request = OurRequests.Of(Edge, Hub, edge.Positions, TableFilter.All, [], null, copy: false, null, null, 1);
+        var plan = Assert.IsType<SendAnswer.Stream>(Plan(Hub, HubPositions with { Confirmed = Vector((Edge, Now - 10)) }, request)).Plan;
+        Assert.Equal(1, plan.RowsAfter);
     }
 
     private static ReplicationPositions HubPositions => SessionScenes.WithHistory with { RowFilters = [new(Edge, Filter)] };
@@ -289,6 +364,12 @@ public sealed class EdgeRecoverySpecs
     private static Change Put(int key, byte store) => new(Table, KeyCodec.FromNumber(key), ChangeKind.Put, Value("store", store));
 
     private static Change Patch(int key, string name, byte value) => new(Table, KeyCodec.FromNumber(key), ChangeKind.Patch, Value(name, value));
+
+    private static Stamp Write(DatabaseEngine engine, Change change)
+    {
+        var write = new LocalWrite(Table, change.Key, change.Kind == ChangeKind.Put ? WriteMode.Put : WriteMode.Patch, change.Value);
+        return ((CommitResult.Written)engine.Commit([new CommitRequest.Local([write], null)], Now).Results[0]).Stamp;
+    }
 
     private static void Take(DatabaseEngine engine, NodeName via, Stamp stamp, params Change[] changes)
     {

@@ -36,7 +36,8 @@ public sealed class DemoHostsSpecs
     public async Task The_demonstration_should_pass_its_checks_in_a_network()
     {
         using var folder = new TemporaryFolder();
-        var (code, output, error) = await HarperCommand.RunAsync(folder.Path, "demo", "--exit", "--network", Loopback.TakePrefix());
+        var (code, output, error) = await HarperCommand.RunAsync(
+            TimeSpan.FromMinutes(4), folder.Path, "demo", "--exit", "--network", Loopback.TakePrefix());
         Assert.True(code == 0, output + error);
     }
 }

@@ -104,6 +104,25 @@ public sealed class StatusCommandSpecs
         Assert.DoesNotContain("add_node_back", output.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_help_should_say_where_to_find_slow_statements()
+    {
+        using var output = new StringWriter();
+        HelpCommand.Run(HarperCommands.Create(), [], json: false, output);
+        Assert.Contains("pg_stat_statements", output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("the voters are electing a leader")]
+    [InlineData("The disk with the database folder is full")]
+    public void A_missing_quorum_should_be_said_plainly_before_the_words_that_programs_match(string reason)
+    {
+        var alarm = $"Agreed tables and locks stand still: {reason}.";
+        var shown = Assert.Single(Picture($$"""{"alarms":["{{alarm}}"]}""").Alarms);
+        Assert.StartsWith("Strongly consistent tables and locks are unavailable", shown, StringComparison.Ordinal);
+        Assert.EndsWith(alarm, shown, StringComparison.Ordinal);
+    }
+
     private static StatusPicture Picture(string json) => StatusPicture.Of(JsonDocument.Parse(json).RootElement);
 
     private sealed class Noon : TimeProvider

@@ -14,6 +14,14 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
     private static Task<JsonElement> ChangeAsync(TestNode node, string operation, string table, params object[] records) =>
         node.CallAsync(new { operation, database = "data", table, records });
 
+    [Fact]
+    public async Task Local_constraints_should_be_refused_with_the_name_of_the_Harper_node()
+    {
+        var (_, answer) = await pair.Ours.RunAsync(new { operation = "sql", postgres = "ALTER DATABASE data SET harper.constraints = local" });
+
+        Assert.Contains($"beside the Harper node {pair.Original.Address}", answer.ToString(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

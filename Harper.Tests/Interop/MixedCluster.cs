@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Harper.Tests.Support;
 using Xunit;
@@ -45,13 +46,21 @@ internal sealed class MixedCluster : IAsyncDisposable
     });
 
     /// <summary>Everybody sees everybody, connected for every database named; the cluster starts serving from there.</summary>
-    public Task UntilMeshedAsync(params string[] databases) => UntilAsync("everybody is connected with everybody", async () =>
+    public Task UntilMeshedAsync(params string[] databases)
     {
-        foreach (var node in _nodes)
-            foreach (var other in _nodes.Where(other => other != node))
-                if (!await ConnectedAsync(node, other, databases)) return false;
-        return true;
-    });
+        HashSet<TestNode> restarted = [];
+        var waited = Stopwatch.StartNew();
+        return UntilAsync("everybody is connected with everybody", async () =>
+        {
+            if (await IsMeshedAsync(databases)) return true;
+
+            // A restart changes what a spec observes, so it is the last resort.
+            if (waited.Elapsed < Wait.Deadline / 4) return false;
+            foreach (var original in _nodes.OfType<OriginalNode>().Where(original => !restarted.Contains(original)))
+                if (await RestartIfUnawareAsync(original, databases)) restarted.Add(original);
+            return false;
+        });
+    }
 
     /// <summary>What the status of a node says about another: every socket connected, those of the databases named among them.</summary>
     public static async Task<bool> ConnectedAsync(TestNode node, TestNode other, params string[] databases)
@@ -146,6 +155,37 @@ internal sealed class MixedCluster : IAsyncDisposable
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
+
+    private async Task<bool> IsMeshedAsync(string[] databases)
+    {
+        foreach (var node in _nodes)
+            foreach (var other in _nodes.Where(other => other != node))
+                if (!await ConnectedAsync(node, other, databases)) return false;
+        return true;
+    }
+
+    /// <summary>
+    /// The main thread of an original opens the subscriptions, and can overlook a database that its worker has just created. The worker signals the table
+    /// before it asks that thread for the status, so a status that lacks a described database shows that the chance has passed.
+    /// </summary>
+    private async Task<bool> RestartIfUnawareAsync(OriginalNode original, string[] databases)
+    {
+        foreach (var database in databases)
+        {
+            var (status, tables) = await original.RunAsync(new { operation = "describe_database", database });
+            if (status != 200 || !tables.EnumerateObject().Any()) continue;
+            foreach (var peer in _nodes.Where(peer => peer != original))
+            {
+                if (await SocketsAsync(original, peer) is not { } sockets || !sockets.ContainsKey("system") || sockets.ContainsKey(database)) continue;
+                TestContext.Current.TestOutputHelper?.WriteLine($"{original.Address} has overlooked the database {database}, and is restarted");
+                await original.StopAsync();
+                await original.StartAgainAsync();
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private T Keep<T>(T node) where T : TestNode
     {

@@ -98,12 +98,12 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
             Opening = [Upload],
             Ending = [Upload, Download, Download],
         },
-        new("migrations", 211, Nothing, Migrate.Draw, Migrate.Draw, Migrate.Draw)
+        new("migrations", 211, Nothing, MigrateSchema.Draw, MigrateSchema.Draw, MigrateSchema.Draw)
         {
             GoesBySeed = true,
             YieldsTo = ["restores", "confirmations by default", "row rules", "rules with paths"],
-            Opening = [Migrate.Draw, Migrate.Draw],
-            Ending = [Migrate.Draw],
+            Opening = [MigrateSchema.Draw, MigrateSchema.Draw],
+            Ending = [MigrateSchema.Draw],
         },
         new("constraints", 53, Nothing, WriteKin.Draw, WriteKin.Draw, WriteKin.Draw, WriteLarge.Draw)
         {

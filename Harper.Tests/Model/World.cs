@@ -286,7 +286,7 @@ internal sealed class World(RealCluster real, int patience)
             await new Heal().RunAsync(this);
             await ReplicateAsync();
             if (Expected.ReleaseAt('a') != Release.First) await new Deploy('a', Release.First).RunAsync(this);
-            if (HasMigrated) await Migrate.TidyAsync(real['a']);
+            if (HasMigrated) await MigrateSchema.TidyAsync(real['a']);
             var keys = Expected.Written.Union(differs ? await StoredAsync() : []).ToList();
             Write[] writes = [.. new[] { Verb.Upsert, Verb.Delete }.SelectMany(verb => keys.Select(key => new Write(verb, key.Table, key.Key, Json.NoValues)))];
             await real.UntilRoutedAsync(Shop.Tables);

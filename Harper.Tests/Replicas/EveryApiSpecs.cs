@@ -43,7 +43,18 @@ public sealed class EveryApiSpecs : IAsyncDisposable
 
         await ReadEverywhereAsync(postgres, "is incomplete");
         foreach (var sql in (string[])["SELECT * FROM unseen", "INSERT INTO data.unseen VALUES (1)"]) Expect(sql, await postgres.AskAsync(sql), "57P03");
+        foreach (var operation in (string[])["insert", "upsert", "update"])
+            Expect(operation, await Api.TryAsync(new { operation, table = "unseen", records = (object[])[new { id = 1 }] }), "503", "is incomplete");
+        Expect("delete", await Api.TryAsync(new { operation = "delete", table = "unseen", ids = (int[])[1] }), "503", "is incomplete");
+        foreach (var operation in (string[])["describe_table", "drop_table"])
+            Expect(operation, await Api.TryAsync(new { operation, table = "unseen" }), "503", "is incomplete");
+        Expect("a complete database", await Api.TryAsync(new { operation = "delete", database = "other", table = "unseen", ids = (int[])[1] }), "404");
         Expect("a name in a complete database", await postgres.AskAsync("SELECT * FROM other.unseen"), "42P01");
+        Expect("add_role", await Api.TryAsync(RoleFor("add_role", "data")), "503", "is incomplete");
+        Expect("alter_role", await Api.TryAsync(RoleFor("alter_role", "data")), "503", "is incomplete");
+        Expect("a role for a complete database", await Api.TryAsync(RoleFor("add_role", "other")), "400", "does not exist");
+        var application = new Application { ["config.yaml"] = "roles: {files: roles.yaml}", ["roles.yaml"] = "vet: {data: {unseen: {read: true}}}" };
+        Expect("roles.yaml", await Api.TryAsync(application.Deployment("clinic")), "503", "is incomplete");
         Expect("offline sync", await SyncAsync(), "503");
         Expect("stored session", await ResumeAsync(), Busy);
         Expect("shared subscription", await SubscribeAsync("$share/all/dog/#"), Busy);
@@ -73,7 +84,11 @@ public sealed class EveryApiSpecs : IAsyncDisposable
         var api = new NodeAt(joining.Address);
         using var postgres = await PgProbe.LogInAsync(joining.Address);
         foreach (var sql in (string[])[Select, "INSERT INTO dog VALUES (1)", "SELECT * FROM pg_tables"]) Expect(sql, await postgres.AskAsync(sql), "57P03");
-        Task<string>[] requests = [api.TryAsync(Sql), api.TryAsync(new { operation = "describe_table", table = "dog" }), api.AskAsync("/dog/1")];
+        Task<string>[] requests =
+        [
+            api.TryAsync(Sql), api.TryAsync(new { operation = "describe_table", table = "dog" }), api.AskAsync("/dog/1"),
+            api.TryAsync(RoleFor("add_role", "data")),
+        ];
         foreach (var answer in await Task.WhenAll(requests)) Expect("HTTP", answer, "503");
         Expect("MQTT", await SubscribeAsync("dog/#", joining), Busy);
 
@@ -96,6 +111,8 @@ public sealed class EveryApiSpecs : IAsyncDisposable
         Expect("retained message", await SubscribeAsync("dog/100"), Busy, "closed");
         Expect("describe_all", await Api.TryAsync(new { operation = "describe_all" }), "503", "closed");
         Expect("drop_database", await Api.TryAsync(new { operation = "drop_database", database = "data" }), "503");
+        var builder = new { operation = "add_role", role = "builder", permission = new { structure_user = (string[])["data"] } };
+        Expect("structure_user", await Api.TryAsync(builder), "503", "closed");
         Expect("catalog", await postgres.AskAsync("SELECT count(*) FROM pg_class"), "57P03");
         Expect("offline sync", await SyncAsync(), "503");
         Expect("wildcard", await SubscribeAsync("#"), Busy);
@@ -145,6 +162,13 @@ public sealed class EveryApiSpecs : IAsyncDisposable
     }
 
     private static string TextOf(MqttPacket? packet) => packet is MqttDisconnectPacket end ? $"{end.ReasonCode} {end.ReasonString}" : $"{packet}";
+
+    private static object RoleFor(string operation, string database)
+    {
+        var unseen = new { read = true, insert = false, update = false, delete = false, attribute_permissions = Array.Empty<object>() };
+        var permission = new Dictionary<string, object> { [database] = new { tables = new { unseen } } };
+        return new { operation, id = "vet", role = "vet", permission };
+    }
 
     private async Task ReadEverywhereAsync(PgProbe postgres, string cause)
     {

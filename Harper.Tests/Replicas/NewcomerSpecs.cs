@@ -123,7 +123,9 @@ public sealed class NewcomerSpecs : ClusterSpecBase
         await source.CallAsync(new { operation = "add_node", hostname = Second, authorization = Credentials });
 
         await Wait.UntilAsync(() => newcomer.Board.All.Any(), "the node knows its peer");
+        var description = newcomer.TryCallAsync(new { operation = "describe_all" });
         Assert.Equal(503, (await newcomer.TryCallAsync(new { operation = "sql", sql = "SELECT * FROM data.dog" })).Status);
+        Assert.Equal(503, (await description).Status);
         Assert.Equal(404, (await source.TryCallAsync(unknown)).Status);
         _faults.Unreachable = false;
         await Wait.UntilAsync(async () => (await newcomer.TryCallAsync(unknown)).Status == 404, "the node knows all databases");

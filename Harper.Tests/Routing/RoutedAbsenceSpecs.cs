@@ -72,7 +72,7 @@ public sealed class RoutedAbsenceSpecs
         await holder.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 2, region = new[] { "east", "north" } } } });
         Assert.Equal(2, (await cluster[0].CallAsync(search)).GetArrayLength());
         await UntilListHoldersAsync(1);
-        await cluster.StopAsync(holder);
+        await StopHolderAsync();
         Assert.Equal(502, await StatusAsync(cluster[0], JsonSerializer.Serialize(search)));
         Assert.Equal(1, (await cluster[0].CallAsync(new { operation = "sql", sql = "SELECT id FROM data.dog WHERE region = 'north'" })).GetArrayLength());
         Assert.Equal(502, await StatusAsync(await cluster.StartAgainAsync(cluster[0]), JsonSerializer.Serialize(search)));
@@ -86,8 +86,20 @@ public sealed class RoutedAbsenceSpecs
         holder = await cluster.StartAgainAsync(holder);
         await cluster.UntilProvenAsync();
         await UntilListHoldersAsync(0);
-        await cluster.StopAsync(holder);
+        await StopHolderAsync();
         Assert.Equal(1, (await cluster[0].CallAsync(search)).GetArrayLength());
+
+        // A node that still lacks changes of the holder cannot vouch even for its own rows.
+        async Task StopHolderAsync()
+        {
+            var written = VersionOfHolderAt(holder);
+            await Wait.UntilAsync(() => VersionOfHolderAt(cluster[0]) >= written, "the holder's changes have arrived");
+            await UntilCalmAsync(cluster);
+            await cluster.UntilProvenAsync();
+            await cluster.StopAsync(holder);
+        }
+
+        double VersionOfHolderAt(ClusterNode node) => RoutedCluster.Routed(node).Table.Database.Engine.Positions.Through.GetValueOrDefault(new(holder.Name));
 
         Task UntilListHoldersAsync(int count) =>
             Wait.UntilAsync(() => RoutedCluster.Routed(cluster[0]).Routing!.ListHolders.Length == count, $"{count} nodes are known to have lists");

@@ -61,7 +61,7 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
 
     /// <summary>What nodes ask of each other; and what they ask for an operator's sake, who was checked where the call came in.</summary>
     private static readonly string[] ForNodes = ["add_node_back", "remove_node_back", "range_digest", "exchange_rows", "exchange_blob", "node_time", "sign_certificate", "cluster_network", "cluster_overview",
-        "replication_filters",
+        "replication_filters", "await_commit", "reserve_sequences",
         "find_keys", "incomplete_replicas",
         "agreed_versions", "confirm_read_leases", "request_outcome", "session_marks", "device_round", "node_state", "drain_node", "get_received_origin_floors"];
 

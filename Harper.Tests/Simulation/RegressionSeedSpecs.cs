@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Harper.Tests.Simulation;
 
-/// <summary>The seeds of fixed bugs. docs/internals/testing.md lists those that still fail.</summary>
+/// <summary>The seeds of fixed bugs.</summary>
 [Slow]
 public sealed class RegressionSeedSpecs
 {
@@ -95,32 +95,108 @@ public sealed class RegressionSeedSpecs
     [InlineData("50050177:Ddl,Edges,ColdStart,Trim,Purge,FilterChanges,Partitions,ReadErrors,DiskRollback")]
 
     // A new leaf stays incomplete.
-    [InlineData("198025077")]
+    [InlineData("198025077:Eventual,ListAppend,Leaves,AsyncDurability,DeferredSync,SmallThresholds,Trim,Purge,Partitions,Crashes,DiskRollback,RowLocks")]
 
     // A node purges before an older write of an edge, or of a paused sender, has arrived.
     [InlineData("50170042:Eventual,Edges,ColdStart,Snapshots,Trim,Purge,Join,Partitions,Crashes,ClockJumps")]
     [InlineData("50090146:Eventual,Ddl,Edges,ColdStart,SmallThresholds,Purge,Resync,Join,FilterChanges,Partitions,ReadErrors,Sql")]
 
     // A rolled-back node brings back a purged row.
-    [InlineData("198027105")]
-    [InlineData("198027715")]
+    [InlineData("198027105:Eventual,SmallThresholds,Trim,Purge,Resync,Restore,Stalls,Crashes,DiskRollback")]
+    [InlineData("198027715:Eventual,Edges,SmallThresholds,Trim,Purge,Partitions,Corruption,DiskRollback,Sql,ActiveActive,Publications")]
+    [InlineData("3400200:Eventual,Snapshots,Trim,Purge,Resync,Partitions,Corruption,DiskRollback")]
 
     // A copied SQL row lacks columns on a node with a slow clock.
-    [InlineData("198028704")]
+    [InlineData("198028704:Eventual,ListAppend,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,Stalls,Crashes,ClockJumps,DiskRollback,RowLocks,"
+        + "EventualUpdates")]
 
     // A joining node forgets that it is incomplete.
-    [InlineData("1000124")]
+    [InlineData("1000124:Eventual,Ddl,LargeTransactions,AsyncDurability,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Stalls,Crashes,ClockJumps,"
+        + "ReadErrors,DiskRollback,NodeLoss")]
 
     // An idle session keeps the locks of a failed cleanup.
-    [InlineData("198025969")]
+    [InlineData("198025969:Eventual,Expiry,Snapshots,SmallThresholds,Trim,Verify,Drain,Restore,Crashes,Corruption,Sql,ActiveActive,Publications")]
 
     // A foreign key is validated against unresolved intents.
-    [InlineData("1000196")]
+    [InlineData("1000196:Eventual,Edges,SmallThresholds,Purge,Resync,FilterChanges,Stalls,Sql,ActiveActive,Publications")]
+
+    // A log that is trimmed during a rebalancing step loses a sharded write.
+    [InlineData("2000548:Eventual,FullySharded,GuardedShards,Leaves,Edges,Snapshots,AsyncDurability,SmallThresholds,Trim,Purge,Resync,"
+        + "Partitions,Crashes,Sql")]
+
+    // An edge lacks a row, or an increment, of a fully sharded table.
+    [InlineData("2000055:FullySharded,GuardedShards,Leaves,Edges,Snapshots,DeferredSync,Trim,Purge,Verify,FilterChanges,Partitions,FullDisk,ReadErrors")]
+    [InlineData("3100270:Ddl,FullySharded,SingleReplica,Leaves,Edges,OldRelease,Snapshots,AsyncDurability,SmallThresholds,Trim,Purge,"
+        + "Resync,Verify,FilterChanges,Stalls")]
+
+    // A repeated rejection removes an edge's new row.
+    [InlineData("2000964:Eventual,Edges,SmallThresholds,Purge,Drain,FilterChanges,Partitions,DiskRollback,Sql")]
+
+    // A row enters a filter with the columns of a later commit.
+    [InlineData("2000981:Eventual,Ddl,Leaves,Edges,ColdStart,AsyncDurability,Trim,Purge,Join,Drain,FilterChanges,Partitions,Crashes,ReadErrors,NodeLoss")]
+
+    // A purged row returns after an earlier repair has found no complete replica.
+    [InlineData("952003065:Ddl,SmallThresholds,Trim,Purge,Verify,Join,Restore,Partitions,Corruption")]
+
+    // A row from a fast clock survives TRUNCATE.
+    [InlineData("952004398:Eventual,ListAppend,EventualDdl,ShardedDdl,Snapshots,SmallThresholds,Purge,Verify,Join,Crashes,ClockJumps")]
+
+    // A cascade that has missed a new child fails with 23503.
+    [InlineData("952002972:Eventual,ListAppend,SmallThresholds,Trim,Purge,Join,Partitions,RowLocks,Sql")]
+
+    // A restored node does not get back the writes that only one peer has.
+    [InlineData("3100935:Eventual,DeferredSync,SmallThresholds,Trim,Purge,Resync,Verify,Restore,Stalls,Crashes,ClockJumps,FullDisk,Corruption,NodeLoss")]
+
+    // A voter that has rewritten a table asks a newcomer for snapshots forever.
+    [InlineData("831030809:Ddl,LargeTransactions,ColdStart,Snapshots,SmallThresholds,Crashes")]
+
+    // A copy from a rolled-back node hides one of its deletes from the receiver.
+    [InlineData("831031032:Eventual,ColdStart,Purge,Partitions,Crashes,DiskRollback")]
+
+    // A joining node loses its source, and takes the copy of another empty node for complete.
+    [InlineData("4302135:Ddl,ColdStart,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Crashes")]
+
+    // The stream after a copy excludes peers that were lost during the copy.
+    [InlineData("4209386:Eventual,Line,Snapshots,Trim,Verify,Join,Partitions,ReadErrors,CounterRuns")]
+
+    // An old snapshot loses the rows of a table that the receiver has since created and renamed, if its name is in use again.
+    [InlineData("118973549:Ddl,EventualDdl,ShardedDdl,ColdStart,Snapshots,SmallThresholds,Verify,Partitions")]
+
+    // A staging table stays on a node that has lost its declaration in a file repair.
+    [InlineData("118973688:Eventual,Snapshots,SmallThresholds,Trim,Verify,Join,Crashes,Corruption,CounterRuns,Sql,EventualUpdates,Publications")]
+
+    // A copied counter brings an increment that is ahead of the clock, which revives a deleted SQL row.
+    [InlineData("674776570:AsyncDurability,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,Crashes,ClockJumps,DiskRollback,EventualUpdates")]
+
+    // A snapshot discards the sequence ranges of its receiver.
+    [InlineData("674777175:Snapshots,Corruption,Sql,ActiveActive,Sites")]
+
+    // A joining node with a slow clock serves reads while it defers the copied rows.
+    [InlineData("674777336:Eventual,EventualDdl,Snapshots,SmallThresholds,Trim,Verify,Join,Partitions,Crashes,ClockJumps,CounterRuns")]
+
+    // A rolled-back hub copies only from its edge, and then takes changes from a log that a purged delete had removed.
+    [InlineData("674778019:Eventual,Expiry,Ddl,Edges,SmallThresholds,Purge,Resync,FilterChanges,Partitions,Crashes,DiskRollback,CounterRuns")]
+
+    // After a partition, a hub reads an origin's log, but looks up the changed rows for its edges without that origin.
+    [InlineData("1032429719:FullySharded,Leaves,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Drain,Partitions,Stalls,ReadErrors,CounterRuns,Swarm")]
 
     // Faults of the simulator's workloads.
+    [InlineData("674777944:Eventual,SmallThresholds,Trim,Join,Partitions,CounterRuns,Sql,EventualUpdates,ActiveActive,Sites")]
+    [InlineData("950238:Eventual,Ddl,ListAppend,Snapshots,SmallThresholds,Trim,Purge,Crashes,ClockJumps,ReadErrors,RowLocks,Sql,ActiveActive,Sites")]
+    [InlineData("2000236:Eventual,Leaves,Edges,ColdStart,AsyncDurability,SmallThresholds,Trim,Purge,Join,Stalls,Crashes,ClockJumps,"
+        + "ReadErrors,DiskRollback,Sql")]
+    [InlineData("50220135:Eventual,Snapshots,AsyncDurability,SmallThresholds,Trim,Purge,Join,Restore,Stalls,ClockJumps,Sql")]
+    [InlineData("3000319:Eventual,Messages,FullySharded,Edges,Chains,Snapshots,Purge,Partitions,Stalls,Crashes")]
     [InlineData("50240024:Eventual,Leaves,AsyncDurability,SmallThresholds,Purge,Crashes,EventualUpdates")]
     [InlineData("50070002:ListAppend,ColdStart,Snapshots,AsyncDurability,Join,ReadErrors,NodeLoss,RowLocks,EventualUpdates")]
     [InlineData("50070195:Eventual,Messages,Ddl,EventualDdl,Edges,Snapshots,DeferredSync,Partitions,Crashes,ClockJumps,ReadErrors")]
+    [InlineData("831031545:Eventual,Expiry,Snapshots,SmallThresholds,Trim,Restore,Partitions,Crashes,DiskRollback,NodeLoss,Sql,Publications")]
+    [InlineData("7001299:Ddl,Snapshots,Resync,Join,Partitions,NodeLoss,Sql,ActiveActive")]
+    [InlineData("831030344:Eventual,FullySharded,SingleReplica,ShardByValue,Snapshots,SmallThresholds,Purge,Verify,Join,FullDisk,Sql,ActiveActive")]
+    [InlineData("961172:Eventual,ListAppend,EventualDdl,SmallThresholds,Trim,Purge,Resync,Join,ReadErrors,RowLocks,Sql,ActiveActive,Sites")]
+    [InlineData("7001374:Eventual,Leaves,SmallThresholds,Trim,Purge,Drain,Sql,ActiveActive")]
+    [InlineData("7001613:Eventual,Leaves,Snapshots,DeferredSync,SmallThresholds,Trim,Sql,ActiveActive")]
+    [InlineData("7001919:Eventual,Snapshots,Trim,Purge,Verify,Stalls,ClockJumps,ReadErrors,NodeLoss,Sql,ActiveActive")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -13,6 +13,7 @@ public sealed class SeedSpecs
     private const Feature Cold = Eventual | ColdStart | Faults;
     private const Feature Mixed = Harper4 | Harper5 | Partitions | Stalls | Crashes;
     private const Feature Shards = FullySharded | Faults | Join;
+    private const Feature Slots = Feature.Publications | Feature.Sql | Feature.EventualUpdates | SmallThresholds;
 
     [Theory]
     [InlineData(Cold)]
@@ -64,8 +65,27 @@ public sealed class SeedSpecs
     public void Locks_should_hold_through_elections() => Check(ListAppend | RowLocks | Faults, 6, CommittedUnderLocks, LocksReclaimed);
 
     [Fact]
+    public void Unique_values_and_stored_entries_should_survive_elections() =>
+        Check(UniqueAttribute | RaftLogs | Swarm | Faults, 2, DuplicateRefused, UncommittedEntryKept);
+
+    [Fact]
     public void SQL_sessions_should_keep_their_isolation_levels_and_constraints() => Check(
         Feature.Sql | SmallThresholds | Faults | Resync | Restore, 6, SqlDeadlock, SqlOutcomeUnknown, SqlDdlInBlock, SqlIntentsResolved);
+
+    [Fact]
+    public void Sales_with_local_constraints_should_add_up_through_partitions_and_migrations() => Check(
+        Feature.Sql | ActiveActive | Faults | Purge | Resync, 6, LocalCommitWithoutQuorum, LocalRowsWithDdl, FencedRewrite);
+
+    [Fact]
+    public void Edges_and_leaves_should_sell_with_their_own_keys_and_list_all_violations() => Check(
+        Feature.Sql | ActiveActive | Feature.Sites | Feature.Edges | Leaves | Faults | DiskRollback, 4, SaleOnEdge, KeyWithoutQuorum, ViolationListed);
+
+    [Fact]
+    public void A_slot_should_send_every_commit_once_on_any_node() => Check(
+        Slots | Partitions | Crashes | Verify | Purge, 5, SlotCompared, SlotMoved, SlotReloadedTable, SqlIntentsResolved);
+
+    [Fact]
+    public void A_slot_should_fail_at_a_gap() => Check(Slots | Faults | Resync | Restore | Join, 5, SlotCompared, SlotInvalidated);
 
     [Fact]
     public void Read_leases_should_serve_no_stale_read() => Check(ListAppend | ReadLeases | ClockJumps | Faults, 4, LeasedRead);

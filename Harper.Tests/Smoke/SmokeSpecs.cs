@@ -12,7 +12,8 @@ public sealed class SmokeSpecs
     public async Task The_demonstration_should_pass_its_checks()
     {
         using var folder = new TemporaryFolder();
-        var (code, output, error) = await HarperCommand.RunAsync(folder.Path, "demo", "--exit");
+        // The demo starts seven processes, beside the other specs.
+        var (code, output, error) = await HarperCommand.RunAsync(TimeSpan.FromMinutes(4), folder.Path, "demo", "--exit");
         Assert.True(code == 0, output + error);
         Assert.Contains("Every check held", output, StringComparison.Ordinal);
     }

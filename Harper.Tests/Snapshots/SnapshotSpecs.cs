@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Harper.Core.Commit;
+using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
@@ -38,6 +39,28 @@ public sealed class SnapshotSpecs : IDisposable
     private TestDatabase Receiver => _pair.Receiver;
 
     public void Dispose() => _pair.Dispose();
+
+    [Fact]
+    public void The_receiver_should_keep_its_own_sequence_ranges_and_get_none_of_the_source()
+    {
+        Reserve(Source, "theirs");
+        _pair.BeginCopy();
+        _pair.Transfer();
+        Reserve(Receiver, "own");
+
+        _pair.Install();
+        _pair.Restart();
+
+        var (id, kept) = Assert.Single(((IDatabaseEngine)Receiver.Engine).ReadSequenceRanges());
+        Assert.Equal(("own", Receiver.Name, 100L), (id, kept.Owner.Node, kept.Count));
+
+        static void Reserve(TestDatabase database, string sequence)
+        {
+            var none = new ReservedValues(new RangeOwner(database.Name, database.Engine.Positions.Incarnation), null);
+            var values = none.Add(new SequenceRange(1, 100, 1), "request", allocation: default);
+            database.Commit(new StoredRanges.Save(sequence, new SequenceCursor(values)));
+        }
+    }
 
     [Fact]
     public void The_receiver_should_keep_its_writes_its_log_and_its_own_tables()

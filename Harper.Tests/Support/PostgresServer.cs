@@ -20,12 +20,17 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>What a client names as its host. The user is <c>postgres</c>, who needs no password.</summary>
     public string Host => _folder.Path;
 
+    public string Programs => _programs;
+
     private string Data => _folder.Below("data");
 
     /// <param name="address">A loopback address on which it also listens, and asks for passwords.</param>
-    public static async Task<PostgresServer> StartAsync(string address = "")
+    /// <param name="programs">The folder of another version's programs.</param>
+    public static async Task<PostgresServer> StartAsync(string address = "", string? programs = null)
     {
         var found = Directory.Exists(Versions) ? Directory.GetFiles(Versions, "initdb", SearchOption.AllDirectories).Max(StringComparer.Ordinal) : null;
+        programs ??= Environment.GetEnvironmentVariable("HARPER_POSTGRES_BIN");
+        if (programs is { Length: > 0 }) found = Path.Combine(programs, "initdb");
         Assert.True(found is not null, $"This spec needs PostgreSQL in {Versions}: install the package postgresql.");
         var server = new PostgresServer(Path.GetDirectoryName(found)!);
         try
@@ -58,6 +63,9 @@ internal sealed class PostgresServer : IAsyncDisposable
         return [.. said.Split(End + "\n").SkipLast(1).Select(rows => rows.Split('\n', StringSplitOptions.RemoveEmptyEntries))];
     }
 
+    /// <summary>Stops the server without a checkpoint, and starts it again.</summary>
+    public Task CrashAsync() => AsOwnerAsync("pg_ctl", "restart", "-m", "immediate", "-t", $"{Wait.Seconds}", "-l", _folder.Below("log"));
+
     public async ValueTask DisposeAsync()
     {
         if (File.Exists(Path.Combine(Data, "postmaster.pid"))) await AsOwnerAsync("pg_ctl", "stop", "-m", "immediate");
@@ -72,6 +80,9 @@ internal sealed class PostgresServer : IAsyncDisposable
         var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = Host, RedirectStandardOutput = true, RedirectStandardError = true };
         // Such variables would lead a program to another server, or change what it shows.
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("PG", StringComparison.Ordinal)).ToList()) start.Environment.Remove(name);
+
+        // A subscription looks for a client certificate there, and fails if it may not read that folder.
+        start.Environment["HOME"] = Host;
         using var process = Processes.Start(start);
         using var deadline = new CancellationTokenSource(5 * Wait.Deadline);
         var (said, complaint) = (process.StandardOutput.ReadToEndAsync(deadline.Token), process.StandardError.ReadToEndAsync(deadline.Token));

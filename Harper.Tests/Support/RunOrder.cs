@@ -19,10 +19,17 @@ internal sealed class RunOrder : ITestCollectionOrderer, ITestMethodOrderer
 {
     private static readonly string? Seed = Environment.GetEnvironmentVariable("HARPER_SHUFFLE");
 
-    private static readonly string[] Longest = ["ModelSpecs", ".PackageSpecs", ".CopySpecs", ".V5RecoverySpecs", ".ConvergenceSpecs", ".SmokeSpecs"];
+    private static readonly string[] Longest =
+    [
+        "ModelSpecs", ".PackageSpecs", ".CopySpecs", ".V5RecoverySpecs", ".ConvergenceSpecs", ".SmokeSpecs", ".TypeScriptSpecs",
+        ".ConsoleBrowserSpecs", ".ClientReleaseSpecs",
+    ];
 
     private static readonly string[] Long =
-        [".Cluster.", ".Components.", ".Consensus.", ".Installing.", ".Interop.", ".Residency.", ".Routing.", ".Security.", ".V5.", ".WebConsole."];
+    [
+        ".Cluster.", ".Components.", ".Consensus.", ".Installing.", ".Interop.", ".Releases.", ".Residency.", ".Routing.", ".Security.", ".V5.",
+        ".WebConsole.",
+    ];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : Xunit.Sdk.ITestCollection

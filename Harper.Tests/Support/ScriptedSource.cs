@@ -8,6 +8,9 @@ namespace Harper.Tests.Support;
 /// <summary>The accepting side of a socket, by hand.</summary>
 internal sealed class ScriptedSource(IPeerSocket socket) : IAsyncDisposable
 {
+    /// <summary>A request may arrive while a spec waits for another frame.</summary>
+    public ControlFrame.SubscriptionRequest? LastRequest { get; private set; }
+
     public ValueTask SendAsync(ControlFrame frame) => socket.SendAsync(ControlFrameCodec.Encode(frame), default);
 
     public ValueTask SendAsync(byte[] message) => socket.SendAsync(message, default);
@@ -22,6 +25,7 @@ internal sealed class ScriptedSource(IPeerSocket socket) : IAsyncDisposable
         {
             var message = await socket.ReceiveAsync(deadline.Token) ?? throw new InvalidOperationException($"closed: {(await socket.Ended).Reason}");
             var heard = ControlFrameCodec.Decode(message.Span, FrameLimits.Default);
+            if (heard is ControlFrame.SubscriptionRequest request) LastRequest = request;
             if (VersionAnswer(heard) is { } answer) await SendAsync(answer);
             else if (heard is T frame && wanted(frame)) return frame;
         }

@@ -23,6 +23,8 @@ internal sealed class TestCertificates : IKeyFiles
 
     public ImmutableArray<ConfiguredCertificate> Configured { get; init; } = [];
 
+    public ImmutableArray<string> ClientUses { get; init; } = [];
+
     public bool EnableRootCas { get; init; }
 
     public string PublicRoots { get; init; } = "";
@@ -38,6 +40,7 @@ internal sealed class TestCertificates : IKeyFiles
         new CertificateSettings
         {
             Self = new NodeName(name), Url = url, IsSecure = true, IsReachedSecurely = true, Configured = Configured, EnableRootCas = EnableRootCas,
+            ClientUses = ClientUses,
             Timings = new CertificateTimings(2048, Lifetime, TimeSpan.FromMilliseconds(200), PublicRoots),
         },
         this, view, () => DateTimeOffset.UtcNow + Ahead, Revocation);

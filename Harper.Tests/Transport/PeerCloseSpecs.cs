@@ -1,3 +1,4 @@
+using System.Net.WebSockets;
 using Harper.Actors.Transport;
 using Harper.Tests.Support;
 using Xunit;
@@ -16,6 +17,18 @@ public sealed class PeerCloseSpecs
         Assert.Null(await socket.ReceiveAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken));
         Assert.True(connection.Broke, "no write failed");
         Assert.Equal(new PeerClose(PeerClose.Policy, "no hdb_nodes entry for stranger", ByPeer: true), await socket.Ended);
+    }
+
+    [Fact]
+    public async Task No_data_should_follow_a_close_frame()
+    {
+        using var connection = new MemoryStream();
+        await using var stream = new PeerStream(connection, flushAtBytes: 1, masks: false);
+        using var socket = WebSocket.CreateFromStream(stream, new WebSocketCreationOptions { IsServer = true });
+        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, TestContext.Current.CancellationToken);
+        var sent = connection.Length;
+        await Assert.ThrowsAsync<IOException>(() => stream.WriteFrameAsync(FrameOpcode.Binary, isFinal: true, new byte[1]).AsTask());
+        Assert.Equal(sent, connection.Length);
     }
 
     /// <summary>A connection whose peer closes at once and is gone when that was answered: reading ends only after a write has failed.</summary>

@@ -23,6 +23,10 @@ public sealed class ConsoleBrowserSpecs
         Assert.Matches(@"pass 1\s", await RunAsync("sessions-test", ("PREFIX", Loopback.TakePrefix())));
 
     [Fact]
+    public async Task An_operator_should_see_constraint_violations_until_they_are_repaired() =>
+        Assert.Matches(@"pass 1\s", await RunAsync("violations-test", ("PREFIX", Loopback.TakePrefix())));
+
+    [Fact]
     public async Task The_console_and_the_client_should_speak_the_postgres_dialect() =>
         Assert.Matches(@"pass 4\s", await RunAsync("dialect-test", ("PREFIX", Loopback.TakePrefix())));
 

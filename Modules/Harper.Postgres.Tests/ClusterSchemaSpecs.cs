@@ -92,7 +92,13 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
         await RunAsync(Nodes[0], "CREATE TABLE checked.pet (id serial PRIMARY KEY, n int); INSERT INTO checked.pet (n) VALUES (1); "
             + "ALTER TABLE checked.pet ALTER n TYPE text");
         foreach (var node in Nodes) await UntilAsync(node, "SELECT n FROM checked.pet", "1");
-        var database = Nodes[1].Databases.Find(new DatabaseName("checked"))!;
+        // Raft delivers the rows before the first copies of the database have run, and such a copy would spread the extra row.
+        var replicas = Nodes.ConvertAll(node => node.Databases.Find(new DatabaseName("checked"))!);
+        await Wait.UntilAsync(
+            () => replicas.TrueForAll(replica => replica.Engine.Positions is { HasHistory: true, Copy: null, PeerIncarnations.Count: >= 2 }
+                && replica.Streams!.Runs.Count() >= 2),
+            "each node streams the database from both peers");
+        var database = replicas[1];
         var stamp = new Stamp(database.Now, database.Engine.Positions.Through.Keys.First(AgreedOrigin.Is));
         var row = new Change(new("pet"), KeyCodec.FromNumber(2), ChangeKind.Put, Records.Record(("id", 2), ("n", "2")));
         await database.CommitAsync(new CommitRequest.MergeRows([new CopiedChange(row, stamp)], new NodeName(Nodes[0].Address)));

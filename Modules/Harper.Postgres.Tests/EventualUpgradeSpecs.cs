@@ -32,6 +32,7 @@ public sealed class EventualUpgradeSpecs
         await UpgradeAsync(first);
         await UpgradeAsync(second);
         Assert.StartsWith("error 0A000", await AskAsync(first, Counter));
+        Assert.Matches(@"error 0A000 constraints = local while 127\..* before 0\.5\.0", await AskAsync(first, Sites.Settings()));
         await PartitionAsync((third, "DELETE FROM item WHERE id = 2"), (first, "UPDATE item SET stock = 99 WHERE id = 2"), (first, Sale), (second, Sale));
         await ExpectEverywhereAsync("SELECT * FROM item ORDER BY id", "1|tea|10.10|98; 3|tea|10.00|100; SELECT 2");
         await PartitionAsync((first, "DELETE FROM item WHERE id = 3"), (third, "UPDATE item SET stock = 99 WHERE id = 3"));

@@ -22,8 +22,10 @@ public sealed class GeneratedLockSpecs(Voters voters) : IClassFixture<Voters>
 
     private static readonly string[] Levels = ["READ COMMITTED", "REPEATABLE READ", "READ COMMITTED", "SERIALIZABLE"];
 
-    [Fact]
-    public async Task Interleaved_sessions_should_wait_fail_and_write_as_on_PostgreSQL()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Interleaved_sessions_should_wait_fail_and_write_as_on_PostgreSQL(bool hasLocalLocks)
     {
         await using var postgres = await PostgresServer.StartAsync(voters.Spare);
         await postgres.AskAsync(
@@ -36,8 +38,9 @@ public sealed class GeneratedLockSpecs(Voters voters) : IClassFixture<Voters>
         using var real = new InterleavedSessions(
             await Task.WhenAll(voters.Nodes.Select(_ => LogInAsync(voters.Spare))),
             () => CountWaitersAsync(observer));
-        using var ours = new InterleavedSessions(
-            await Task.WhenAll(voters.Nodes.Select(node => LogInAsync(node.Address))), () => Task.FromResult(voters.LockWaiters));
+        if (hasLocalLocks) await Sites.RunAsync(voters.Nodes[1], "CREATE DATABASE local", Sites.Settings("local"));
+        var sessions = voters.Nodes.Select(node => hasLocalLocks ? LogInToAsync(voters.Nodes[1].Address, "local") : LogInAsync(node.Address));
+        using var ours = new InterleavedSessions(await Task.WhenAll(sessions), () => Task.FromResult(voters.LockWaiters));
         await RunAsync(real, LockWorkload.Schema);
         await RunAsync(ours, LockWorkload.Schema);
 

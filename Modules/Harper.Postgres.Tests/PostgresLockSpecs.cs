@@ -26,6 +26,18 @@ public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Vot
     }
 
     [Fact]
+    public async Task Connections_to_one_node_should_get_the_same_with_local_constraints()
+    {
+        var host = voters.Nodes[1].Address;
+        await Sites.RunAsync(voters.Nodes[1], "CREATE DATABASE local", Sites.Settings("local"), "CREATE TABLE local.job (id int PRIMARY KEY, n int)");
+        foreach (var title in Scripts.Keys)
+        {
+            using PgProbe a = await LogInToAsync(host, "local"), b = await LogInToAsync(host, "local"), c = await LogInToAsync(host, "local");
+            await PlayAsync(title, [a, b, c], () => Task.FromResult(voters.LockWaiters));
+        }
+    }
+
+    [Fact]
     [StartsProcesses]
     public async Task PostgreSQL_should_give_what_the_scripts_say()
     {

@@ -67,6 +67,9 @@ SELECT interval '1 year -2 days 03:00:00.5', interval '1 month' / 7, interval '3
 SELECT timestamp '2020-01-05 10:00:00.123456', timestamp with time zone '2020-01-05T10:00+05:30', to_timestamp(1.5), to_date('05/01/2020', 'DD/MM/YYYY'), date_bin('15 min', '2020-01-01 10:20', '2001-01-01')
 SELECT '2020-02-30'::date
 SELECT 'soon'::timestamptz
+SELECT t::timestamp, (t || '+00')::timestamptz FROM unnest(ARRAY['2024-02-29 23:59:59.999999', '0001-01-01 00:00:00', '2020-01-01 24:00:00', '2020-01-01 10:00:60', '1969-12-31T10:00:00.05']) t
+SELECT '2023-02-29 10:00:00'::timestamp
+SELECT '😀'::char(3), 'é'::char(3)
 SET TIME ZONE 'America/New_York'; SELECT born, date_trunc('day', born), born + '6 months', '2021-03-14 02:30'::timestamptz, '2021-11-07 01:30'::timestamptz FROM dog ORDER BY id; RESET timezone
 SELECT tags -> 'a', tags ->> 0, tags #>> '{bb,c}', tags ? 'x', tags @> '{"a": 1}', tags = '["x","y"]', (tags ->> 'a')::int + 1, tags || '{"z": 1.50}' FROM dog ORDER BY id
 SELECT row_to_json(d), to_jsonb(d), json_build_object('n', name, 'l', ARRAY[age]), d::text, jsonb_set('{"a": [1]}', '{a,3}', to_jsonb(id)) FROM dog d ORDER BY id

@@ -5,6 +5,7 @@ using Akka.Actor;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Conflicts;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
@@ -35,12 +36,16 @@ internal sealed record PgParts(
     /// <summary>Returns an active stored user with its present rights, or null.</summary>
     public required Func<string, Caller?> FindUser { get; init; }
 
+    public required ConflictLists Conflicts { get; init; }
+
     /// <summary>An idle session keeps its temporary tables, so together they must leave memory for other requests.</summary>
     public MemoryBudget TemporaryTables { get; } = new(Data.Memory.Limit / 2);
 
     public StatementCache Statements { get; } = new(Data.Databases);
 
     public StatementStatistics Statistics { get; } = new();
+
+    public NodeSlots Slots { get; } = new();
 
     public ConditionalWeakTable<IDatabaseHandle, NotificationFeed> NotificationFeeds { get; } = [];
 

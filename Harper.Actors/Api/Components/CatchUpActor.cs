@@ -16,8 +16,8 @@ internal interface IComponentOffers
     /// <summary>Differs after each deployment or drop for all nodes; empty: there was none.</summary>
     string Mark { get; }
 
-    /// <summary>Asks a peer what it has, and sends what it lacks. False: it still lacks something.</summary>
-    Task<bool> OfferAsync(NodeName peer, CancellationToken cancellation);
+    /// <summary>Asks a peer what it has, and sends what it lacks.</summary>
+    Task<OfferResult> OfferAsync(NodeName peer, CancellationToken cancellation);
 }
 
 /// <summary>
@@ -75,7 +75,7 @@ internal sealed class CatchUpActor : DescribedActor, IWithTimers
             var offer = _offers[peer] = CatchUp.Look(last, connection + mark, _clock.NowMs);
             if (offer.Phase != OfferPhase.UnderWay || offer == last) continue;
             Task.Run(() => _components.OfferAsync(peer, stopping), stopping)
-                .PipeTo(Self, success: hasAll => new Offered(peer, offer, hasAll), failure: _ => new Offered(peer, offer, false));
+                .PipeTo(Self, success: result => new Offered(peer, offer, result), failure: _ => new Offered(peer, offer, OfferResult.Failed));
         }
     }
 
@@ -83,10 +83,10 @@ internal sealed class CatchUpActor : DescribedActor, IWithTimers
     private void OnOffered(Offered message)
     {
         if (_offers.GetValueOrDefault(message.Peer) == message.Offer)
-            _offers[message.Peer] = message.Offer with { Phase = message.HasAll ? OfferPhase.Taken : OfferPhase.Open };
+            _offers[message.Peer] = CatchUp.After(message.Offer, message.Result, _clock.NowMs);
     }
 
     private sealed record Look : IDeadLetterSuppression;
 
-    private sealed record Offered(NodeName Peer, Offer Offer, bool HasAll) : IDeadLetterSuppression;
+    private sealed record Offered(NodeName Peer, Offer Offer, OfferResult Result) : IDeadLetterSuppression;
 }

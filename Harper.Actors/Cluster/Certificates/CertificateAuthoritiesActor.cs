@@ -121,6 +121,12 @@ internal sealed class CertificateAuthoritiesActor : DescribedActor, IWithTimers
             Publish();
         }
         _renewal.StartIfDue(_keeper.Snapshot, _keeper.CreateRequest, _self, _log);
+        foreach (var expiring in ExpiringCertificate.In(_keeper.Snapshot, _parts.Settings, _parts.Now()).Where(each => _told.Add(each.Text)))
+        {
+            if (expiring.HasExpired) _log.Error("{Expiry}", expiring.Text);
+            else _log.Warning("{Expiry}", expiring.Text);
+        }
+
         _parts.Live.Recheck();
     }
 

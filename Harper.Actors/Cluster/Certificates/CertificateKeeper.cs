@@ -86,7 +86,7 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
                 var isNewer = known is { IsSelfSigned: not true } && known.Pem != row.Pem && (known.FileTime ?? known.UpdatedTime) > row.FileTime;
                 if (isNewer && (known!.FileTime is null || IsConfigured(known))) continue;
                 if (known is not null && row.SaysTheSameAs(known)) continue;
-                await table.WriteAsync(row, facts).ConfigureAwait(false);
+                await WriteProvidedAsync(row, facts).ConfigureAwait(false);
             }
             changed = true;
         }
@@ -103,7 +103,7 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
         if (name.Length > MaxNameLength) throw OperationError.Bad($"'name' cannot exceed {MaxNameLength} characters");
         var keyName = StoreKey(add, name, facts);
         if (keyName is null && !add.IsAuthority) throw OperationError.Bad("A suitable private key was not found for this certificate");
-        await table.WriteAsync(
+        await WriteProvidedAsync(
             new CertificateRow(name, CertificateReader.WithoutKeys(add.Pem)) { PrivateKeyName = keyName, IsAuthority = add.IsAuthority, Hosts = add.Hosts, Uses = add.Uses, Ciphers = add.Ciphers },
             facts).ConfigureAwait(false);
         Read();
@@ -170,9 +170,10 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
         var authority = CertificateMaker.MakeAuthority(CertificateProfile.AuthorityOf(settings.Self), key, now(), settings.Timings.Lifetime);
         var lifetime = settings.Timings.Lifetime < LongestOwnLifetime ? settings.Timings.Lifetime : LongestOwnLifetime;
         var node = CertificateMaker.MakeNode(OwnProfile, key.Generator.PublicKey, authority, key, now(), lifetime);
+        var isNameTaken = table.Read().Any(row => row.Name == settings.Self.Value && row.IsSelfSigned is not true);
         ImmutableArray<CertificateRow> rows =
         [
-            new(settings.Self.Value, CertificateReader.ToPem(node)) { Uses = [CertificateRow.ReplicationUse] },
+            new(isNameTaken ? SpareOwnName : settings.Self.Value, CertificateReader.ToPem(node)) { Uses = [CertificateRow.ReplicationUse] },
             new(CertificateNames.AuthorityPrefix + settings.Self.Value, CertificateReader.ToPem(authority)) { IsAuthority = true, Uses = [] },
         ];
         foreach (var old in table.Read().Where(row => row.IsSelfSigned is true && rows.All(made => made.Name != row.Name)))
@@ -185,6 +186,19 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
 
     /// <summary>Apple's systems reject a server certificate that is valid for more than 825 days, even from an authority that the user trusts.</summary>
     private static TimeSpan LongestOwnLifetime => TimeSpan.FromDays(820);
+
+    /// <summary>Rows are keyed by common name. The node's own certificate takes this name when a provided one has the node's name too.</summary>
+    private string SpareOwnName => $"{settings.Self}-self-signed";
+
+    /// <summary>A certificate that is only for clients must not replace the node's own, which the peers still need.</summary>
+    private async Task WriteProvidedAsync(CertificateRow row, CertificateFacts facts)
+    {
+        var isForPeers = !row.IsAuthority && row.IsMeantFor(CertificateRow.ReplicationUse);
+        var own = table.Read().FirstOrDefault(stored => stored.Name == row.Name && stored is { IsSelfSigned: true, IsAuthority: false });
+        if (!isForPeers && own is not null && CertificateReader.Read(own.Pem) is { } certificate)
+            await table.WriteAsync(own with { Name = SpareOwnName }, CertificateReader.FactsOf(certificate)).ConfigureAwait(false);
+        await table.WriteAsync(row, facts).ConfigureAwait(false);
+    }
 
     private bool IsConfigured(CertificateRow row) =>
         _configured.Values.Any(loaded => loaded.Rows.Any(each => each.Row.Name == row.Name && each.Row.Pem == row.Pem));
@@ -254,10 +268,14 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
             Take(stored.Certificate, stored.Facts, $"{CertificateRow.Table} {stored.Row.Name}", stored.Candidate.HasKey);
         foreach (var (node, pem) in _recorded)
             foreach (var certificate in CertificateReader.ReadAll(pem)) Take(certificate, CertificateReader.FactsOf(certificate), $"record of {node}", false);
-        Snapshot = new CertificateSnapshot(settings.Self.Value, _all, [.. authorities.Values], publicRoots)
+        var sources = new Dictionary<string, ConfiguredCertificate>();
+        foreach (var entry in settings.Configured)
         {
-            Configured = [.. _configured.Values.SelectMany(loaded => loaded.Rows).Select(each => new CertificateCandidate(each.Row, each.Facts, true))],
-        };
+            if (!_configured.TryGetValue(entry.Key, out var loaded)) continue;
+            foreach (var each in loaded.Rows) sources[each.Facts.Fingerprint] = entry;
+        }
+
+        Snapshot = new CertificateSnapshot(settings.Self.Value, _all, [.. authorities.Values], publicRoots) { Sources = sources };
 
         void Take(X509Certificate2 certificate, CertificateFacts facts, string source, bool canSign) =>
             authorities.TryAdd(facts.Fingerprint, new KnownAuthority(facts.MainName ?? facts.Subject, facts, certificate, source, canSign));

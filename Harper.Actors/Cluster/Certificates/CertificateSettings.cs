@@ -19,6 +19,9 @@ public sealed record CertificateSettings
     /// <summary>Whether peers reach this node over TLS. They compare its certificate with its name.</summary>
     public required bool IsReachedSecurely { get; init; }
 
+    /// <summary>The uses of the listeners that speak TLS with clients.</summary>
+    internal ImmutableArray<string> ClientUses { get; init; } = [];
+
     /// <summary>The certificates that <c>tls</c> and <c>operationsApi.tls</c> name.</summary>
     public ImmutableArray<ConfiguredCertificate> Configured { get; init; } = [];
 

@@ -55,8 +55,8 @@ public sealed class CertificateSnapshot
 
     internal PublicRoots? PublicRoots { get; }
 
-    /// <summary>What the configured files contain. At a start, a self-signed certificate may replace the row of an expired one.</summary>
-    internal ImmutableArray<CertificateCandidate> Configured { get; init; } = [];
+    /// <summary>The entry of <c>tls</c> that each configured certificate came from, by fingerprint.</summary>
+    internal IReadOnlyDictionary<string, ConfiguredCertificate> Sources { get; init; } = ImmutableDictionary<string, ConfiguredCertificate>.Empty;
 
     /// <summary>An expired certificate is presented if there is no other, so that the other end reports the real cause.</summary>
     internal StoredCertificate? Presented(string use, string? serverName, DateTimeOffset now) =>
@@ -66,7 +66,7 @@ public sealed class CertificateSnapshot
     internal IEnumerable<string> Alarms(DateTimeOffset now)
     {
         if (Shown(CertificateRow.ReplicationUse, null, now) is { Row.IsSelfSigned: not true }) yield break;
-        var preferred = CertificateChoice.For([.. _candidates, .. Configured], CertificateRow.ReplicationUse, null, _self, DateTimeOffset.MinValue);
+        var preferred = CertificateChoice.For(_candidates, CertificateRow.ReplicationUse, null, _self, DateTimeOffset.MinValue);
         if (preferred is null || preferred.CanBeShown(now)) yield break;
         yield return "The certificate that this node shows to its peers has expired: "
             + $"{preferred.Row.Name} was valid until {CertificateText.Date(preferred.Facts.ValidTo)}. Renew or remove it";

@@ -35,9 +35,6 @@ internal static class ConsensusReport
         if (keeper.Raft?.LeaderName is { } leader && leader != keeper.Self && keeper.Fellows.LinkTo(leader).Trouble is { } trouble)
             return $"this node cannot reach the leader, {leader} ({trouble})";
         if (keeper.Raft?.Log is not { Voters: { IsEmpty: false } voters } log) return "this node waits for a leader to make it a voter";
-        var remedy = voters.FirstOrDefault(voter => voter.Life == log.Life).Name is { Value: not null } former && former != keeper.Self
-            ? $"This node voted as {former}. If the others have new names too, give each with move_node, and then send reset_consensus"
-            : "Bring them back, or give their new addresses with move_node. If they are lost for good, use remove_node and then reset_consensus";
         var absent = voters.Where(voter => !keeper.IsReachable(voter)).Select(voter => voter.Name).ToList();
         var catchingUp = (
             from name in absent
@@ -56,17 +53,29 @@ internal static class ConsensusReport
         return voters.Length - missing.Count > voters.Length / 2
             ? $"this node cannot reach {string.Join(", ", missing)}: either the leader is there, or the voters are electing a leader"
             : $"there is no majority: this node reaches {voters.Length - missing.Count} of {voters.Length} voters, and not {string.Join(", ", missing)}. "
-                + remedy;
+                + RemedyFor(keeper, absent, voters.FirstOrDefault(voter => voter.Life == log.Life).Name);
+    }
+
+    private static string RemedyFor(SeatKeeper keeper, List<NodeName> absent, NodeName votedAs)
+    {
+        if (votedAs is { Value: not null } && votedAs != keeper.Self)
+            return $"This node voted as {votedAs}. If the others have new names too, give each with move_node, and then send reset_consensus";
+        return absent.TrueForAll(keeper.WasRemoved)
+            ? "They have been removed from the cluster, so run reset_consensus now"
+            : "Bring them back, or give their new addresses with move_node. If they are lost for good, use remove_node and then reset_consensus";
     }
 
     private static string? WhyAbsent(SeatKeeper keeper, NodeName voter) =>
         voter == keeper.Self ? null : keeper.Fellows.WhyNotReady(voter) ?? keeper.Fellows.LinkTo(voter).Trouble;
 
+    /// <summary>This node needs a leader, and has had none for longer than an election takes.</summary>
+    public static bool LacksLeader(SeatKeeper keeper) => (keeper.Raft is not null || keeper.IsWanted) && keeper.Leaderless > ElectionPatience;
+
     public static IEnumerable<string> Alarms(SeatKeeper keeper)
     {
         if (keeper.Raft is null && !keeper.IsWanted && !keeper.HasFailed) yield break;
         if (keeper.Fault is { } fault) yield return $"Agreed tables and locks stand still: {fault}.";
-        else if (keeper.Leaderless > ElectionPatience)
+        else if (LacksLeader(keeper))
             yield return $"Agreed tables and locks stand still: {Problem(keeper)}.";
     }
 

@@ -3,6 +3,7 @@ using Harper.Actors.Peers;
 using Harper.Core.Consensus;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Consensus;
@@ -31,6 +32,7 @@ internal sealed class SeatKeeper
     private volatile bool _wants, _unsettled = true, _stopped, _cannotFound;
     private long _failedAt, _wantedAt, _greetedAt, _foundedAt, _ledAt = Stopwatch.GetTimestamp();
     private NodeName? _leader;
+    private bool _hasLoggedLoss;
     private Task _tending = Task.CompletedTask;
 
     public SeatKeeper(ConsensusParts parts, Action wake, Action<OwnedSocket> opened)
@@ -127,7 +129,7 @@ internal sealed class SeatKeeper
     private bool MayHaveMissedGroup => ConsensusFolder.IsMissed(_parts.Folder) || Fellows.All.Any(fellow => fellow is { IsOuter: false, IsUnmet: false }
         && !_parts.Databases.All.Any(database => database.Engine.Positions.PeerIncarnations.ContainsKey(fellow.Name)));
 
-    private bool IsRemoved => _parts.View.Current.Records.IsRemoved(Self);
+    private bool IsRemoved => WasRemoved(Self);
 
     private Standing Own
     {
@@ -151,6 +153,8 @@ internal sealed class SeatKeeper
     public bool IsReachable(Voter voter) => voter.Name == Self || voter.Life == _seat?.Log.Life ? voter.Life == _seat?.Log.Life
         : Fellows.LinkTo(voter.Name).Trouble is null && Fellows.All.Any(fellow => fellow.Name == voter.Name && fellow.Heard?.Seat?.Life == voter.Life);
 
+    public bool WasRemoved(NodeName node) => _parts.View.Current.Records.IsRemoved(node);
+
     public async Task LookAsync()
     {
         await _parts.View.Ready.ConfigureAwait(false);
@@ -167,6 +171,7 @@ internal sealed class SeatKeeper
             if (HasLeader) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
             await TakeStepAsync().ConfigureAwait(false);
             if (_seat?.Raft is { } raft) await TendAsync(raft).ConfigureAwait(false);
+            LogQuorum();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -249,6 +254,23 @@ internal sealed class SeatKeeper
         _wake();
     }
 
+    /// <summary>The return is a warning too, so that a log at the default level shows when the outage ended.</summary>
+    private void LogQuorum()
+    {
+        if (Fault is not null) return;
+        if (_hasLoggedLoss && Reach.Leader is { } leader)
+        {
+            _hasLoggedLoss = false;
+            _parts.Log.LogWarning("The quorum is restored: {Leader} is the Raft leader, and strongly consistent tables and locks are available again", leader);
+        }
+        else if (!_hasLoggedLoss && ConsensusReport.LacksLeader(this))
+        {
+            _hasLoggedLoss = true;
+            _parts.Log.LogWarning(
+                "This node has no Raft leader with a quorum, so strongly consistent tables and locks are unavailable: {Reason}", ConsensusReport.Problem(this));
+        }
+    }
+
     private async Task TakeStepAsync()
     {
         var own = Own;
@@ -317,11 +339,14 @@ internal sealed class SeatKeeper
     private async Task FailAsync(Exception failure)
     {
         var reason = $"this node cannot use its log in {_parts.Folder}: {failure.Message.TrimEnd('.')}. It tries again. "
-            + "If the files are damaged, stop the node and remove that folder";
+            + (IsDiskFull(failure) ? "Free some disk space, and keep that folder" : "If the files are damaged, stop the node and remove that folder");
         if (reason != _failure && !_stopped) _parts.Log.LogError(failure, "Agreed tables and locks: {Reason}", reason);
         (_failure, _failedAt) = (reason, Stopwatch.GetTimestamp());
         await CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    private static bool IsDiskFull(Exception? failure) =>
+        failure is not null && (failure is StoreException { Fault: StoreFault.DiskFull } || IsDiskFull(failure.InnerException));
 
     private async Task TendAsync(RaftGroup raft)
     {

@@ -26,12 +26,14 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
     private readonly PeersServices _services;
     private readonly ExhaustedSources _sources;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly double _startedAt;
     private long _alarms;
     private TimeSpan _interval;
 
     public OwnWritesActor(PeersServices services)
     {
         _services = services;
+        _startedAt = services.Clock.NowMs;
         _sources = new ExhaustedSources(services);
         Receive<Look>(_ => OnLook());
     }
@@ -52,9 +54,15 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
     private void OnLook()
     {
         foreach (var database in _services.Databases.All)
+        {
             if (database.LocalWrites is { Held: { } hold } gate) Judge(database, gate, hold);
+            else if (database.LocalWrites is { IsUnconfirmed: true } open) open.IsUnconfirmed = Decide(database, heldForMs: 0) != OwnWritesVerdict.Accept;
+        }
+
         foreach (var database in _services.Databases.All) _sources.Check(database);
-        LookEvery(_services.Databases.All.Any(IsHeld) ? WhileHeld : AtRest);
+        var expectsAnswers = _services.Clock.NowMs - _startedAt < OwnWritesAsking.BoundMs
+            && _services.Databases.All.Any(database => database.LocalWrites is { IsUnconfirmed: true });
+        LookEvery(expectsAnswers || _services.Databases.All.Any(IsHeld) ? WhileHeld : AtRest);
     }
 
     private void LookEvery(TimeSpan interval)
@@ -62,11 +70,18 @@ internal sealed class OwnWritesActor : DescribedActor, IWithTimers
         if (interval != _interval) Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _interval = interval);
     }
 
-    private void Judge(IDatabaseHandle database, LocalWriteGate gate, LocalWriteHold hold)
+    private OwnWritesVerdict Decide(IDatabaseHandle database, double heldForMs)
     {
         var positions = database.Engine.Positions;
-        var verdict = OwnWritesAsking.Decide(_services.Clock.NowMs - hold.SinceMs, Answers(database.Name, positions), PeerMarks.RecoversOwn(positions, _services.Self), _services.Synced);
+        var recovers = PeerMarks.RecoversOwn(positions, _services.Self);
+        return OwnWritesAsking.Decide(heldForMs, Answers(database.Name, positions), recovers, _services.Synced);
+    }
+
+    private void Judge(IDatabaseHandle database, LocalWriteGate gate, LocalWriteHold hold)
+    {
+        var verdict = Decide(database, _services.Clock.NowMs - hold.SinceMs);
         if (!verdict.Open) return;
+        gate.IsUnconfirmed = verdict.Alarm is not null;
         gate.Release();
         if (verdict.Alarm is null) return;
         _alarms++;

@@ -26,6 +26,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
 
     private static readonly TimeSpan NewcomerPatience = TimeSpan.FromSeconds(10);
 
+    /// <summary>For so long after two nodes have first met, a refusal is not worth a warning.</summary>
+    private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(30);
+
     private readonly PeersServices _services;
     private readonly PeerConnections _connections;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -188,6 +191,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         // Without a connection nothing else would tell the writer, which notes by the filter what an edge gives.
         if (database.FilterRows(rows) && rows is not null && database.Receiving is null && _services.Databases.Find(database.Name) is { } handle)
             _ = handle.CommitAsync(new Core.Commit.CommitRequest.Positions([new Core.Commit.PositionUpdate.FiltersRows(_plan.Peer, rows)]));
+        database.Decline(DeclinedIn(database, rows));
         var link = _plan.Dialled.FirstOrDefault(candidate => candidate.Database == database.Name);
         if (link is null)
         {
@@ -199,6 +203,10 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         {
             if (database.Receiving is { } receiving && database.ReceivingFilter != link.SessionReceives)
                 receiving.Tell(new ConnectionProtocol.FilterChanged(database.ReceivingFilter = link.SessionReceives));
+
+            // An edge's session decides by the withheld tables which rows its hub may remove.
+            if (database.Withheld != link.WithheldFrom(_plan.Peer))
+                database.Receiving?.Tell(new ConnectionProtocol.Close(PeerClose.GoingAway, "the edge sends other tables now"));
             if (recordChanged) database.Dial = database.Dial.Encouraged();
             if (database is { IsDeferred: false, Dial.Phase: DialPhase.Idle }) Dial(database);
             else if (database.IsDeferred && !Timers.IsTimerActive(database.Name))
@@ -209,6 +217,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         database.SendingFilter = sends;
         foreach (var sending in database.Sockets) sending.Tell(new ConnectionProtocol.FilterChanged(sends));
     }
+
+    private TableFilter DeclinedIn(PeerDatabase database, Core.Edges.RowFilter? rows) =>
+        rows is null ? TableFilter.None : _services.DeclinedFrom(_plan.Peer, database.Name);
 
     private void Pause(PeerDatabase database)
     {
@@ -268,7 +279,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         database.IsPrivate = _services.Private?.IsPrivate(dialled.Socket) == true;
         var number = ++_number;
         var connection = ReceivingConnection.Of(_plan, link, handle, number, dialled.Socket) with { Before = database.Handover, Link = _link };
-        database.ReceivingFilter = link.SessionReceives;
+        (database.ReceivingFilter, database.Withheld) = (link.SessionReceives, connection.Withheld);
         database.FilterRows(connection.Rows);
         database.Receiving = Context.Watch(Context.ActorOf(_connections.Receiving(connection), ReceivingConnectionActor.NameOf(database.Name, number)));
         if (database.TakesUpResync()) database.Receiving.Tell(ConnectionProtocol.Resync.Instance);
@@ -298,7 +309,11 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         var database = Of(accepted.First.Database);
         var number = ++_number;
         var rows = _services.RowsWith(_plan.Peer, database.Name);
-        var connection = new SendingConnection(_plan.Peer, accepted.First, accepted.Sends, number, accepted.Socket) { Link = _link, Rows = rows };
+        database.Decline(DeclinedIn(database, rows));
+        var connection = new SendingConnection(_plan.Peer, accepted.First, accepted.Sends, number, accepted.Socket)
+        {
+            Link = _link, Rows = rows, Declined = database.Declined,
+        };
         database.SendingFilter = accepted.Sends;
         database.FilterRows(rows);
         var serving = Context.Watch(Context.ActorOf(_connections.Sending(connection), SendingConnectionActor.NameOf(database.Name, number)));
@@ -361,8 +376,12 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         var (next, delay) = database.Dial.Ended(end, madeProgress, _services.Clock.NowMs, database.Reconnect(_services.Reconnect), _services.Chance());
         var again = database.LastError is { } last && last.Code == error.Code && last.Reason == error.Reason && database.Dial.Failures > 0;
         (database.Dial, database.LastError, database.Refusal) = (next, error, end == DialEnd.Refused ? error.Reason : null);
-        // One refusal is no news: this node's record may not have reached the peer yet.
-        if (end == DialEnd.ForGood || (end == DialEnd.Refused && next.Failures == 2))
+        // One refusal is no news, nor are those during a join: this node's record may not have reached the peer yet.
+        var mayBeJoining = database.MetAtMs > 0 && _services.Clock.NowMs - database.MetAtMs < JoinPatience.TotalMilliseconds;
+        var isLasting = end == DialEnd.Refused && next.Failures >= 2 && !mayBeJoining;
+        var isNews = isLasting && !database.HasWarned;
+        database.HasWarned = isLasting || (database.HasWarned && next.Failures >= 2);
+        if (end == DialEnd.ForGood || isNews)
             _log.Warning("{Peer} {Says} for {Database}: {Reason}", _plan.Peer, end == DialEnd.ForGood ? "said never again" : "refuses this node", database.Name, error.Reason);
         else if (!again) _log.Info("No connection to {Peer} for {Database}: {Code} {Reason}", _plan.Peer, database.Name, error.Code, error.Reason);
         // The newcomer dials as soon as it has heard of this node.

@@ -26,6 +26,9 @@ internal sealed class PeerDatabase(DatabaseName name)
     /// <summary>How often that wait has run out.</summary>
     public int Patiences { get; set; }
 
+    /// <summary>The current run of refusals has been logged as a warning.</summary>
+    public bool HasWarned { get; set; }
+
     public DialState Dial { get; set; } = DialState.New;
 
     /// <summary>The last known kind of the peer. It is kept because a connection that is refused does not tell the kind.</summary>
@@ -59,6 +62,12 @@ internal sealed class PeerDatabase(DatabaseName name)
     public IEnumerable<IActorRef> Sockets => Sending is null ? Beside.All : Beside.All.Append(Sending);
 
     public TableFilter? ReceivingFilter { get; set; }
+
+    /// <summary><see cref="ReceivingConnection.Withheld"/> of the last receiving connection.</summary>
+    public TableFilter Withheld { get; set; } = TableFilter.None;
+
+    /// <inheritdoc cref="DatabaseLink.DeclinedFrom"/>
+    public TableFilter Declined { get; private set; } = TableFilter.None;
 
     public TableFilter? SendingFilter { get; set; }
 
@@ -103,6 +112,14 @@ internal sealed class PeerDatabase(DatabaseName name)
         foreach (var connection in Sockets.Append(Receiving))
             connection?.Tell(new ConnectionProtocol.Close(PeerClose.GoingAway, "the filter on rows has changed"));
         return true;
+    }
+
+    /// <summary>Closes the sending connections whose greeting has named other declined tables, since the edge keeps rows by those.</summary>
+    public void Decline(TableFilter tables)
+    {
+        if (tables == Declined) return;
+        Declined = tables;
+        foreach (var sending in Sockets) sending.Tell(new ConnectionProtocol.Close(PeerClose.GoingAway, "the hub accepts other tables now"));
     }
 
     public void Resume()

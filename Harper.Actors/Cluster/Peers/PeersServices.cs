@@ -79,6 +79,8 @@ public sealed record PeersServices
     internal Core.Edges.RowFilter? RowsWith(NodeName peer, DatabaseName database) =>
         database.IsSystem ? null : View.Current.LinkWith(peer, Local(database)).Rows?.Filter;
 
+    internal TableFilter DeclinedFrom(NodeName peer, DatabaseName database) => View.Current.LinkWith(peer, Local(database)).DeclinedFrom(peer);
+
     internal LocalDatabase Local(DatabaseName name) => Databases.Find(name) is { } handle ? LocalDatabase.Of(handle.Engine.Catalog) : new LocalDatabase(name, []);
 }
 

@@ -10,6 +10,9 @@ internal sealed class PeerStream(Stream inner, int flushAtBytes, bool masks) : S
 {
     private const int PartBytes = 16 << 10;
 
+    /// <summary>The first byte of a close frame. The WebSocket passes each of its frames in one write.</summary>
+    private const byte CloseHeader = 0x88;
+
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly ArrayBufferWriter<byte> _gathered = new(4096);
     private readonly PongWatch? _pongs;
@@ -17,6 +20,7 @@ internal sealed class PeerStream(Stream inner, int flushAtBytes, bool masks) : S
     /// <summary>The WebSocket reads a frame's header and payload separately, and each read would pass through HTTP and TLS.</summary>
     private readonly byte[] _readAhead = new byte[4096];
     private Memory<byte> _unread;
+    private bool _hasSentClose;
     private long _lastRead = Environment.TickCount64;
     private long _lastWritten = Environment.TickCount64;
 
@@ -55,6 +59,8 @@ internal sealed class PeerStream(Stream inner, int flushAtBytes, bool masks) : S
         await _writing.WaitAsync(Stopped).ConfigureAwait(false);
         try
         {
+            // No data may follow a close frame (RFC 6455, section 5.5.1).
+            if (_hasSentClose && opcode != FrameOpcode.Ping) throw new IOException("the connection is closing");
             Frames.WriteHeader(opcode, isFinal, payload.Length);
             do
             {
@@ -77,6 +83,7 @@ internal sealed class PeerStream(Stream inner, int flushAtBytes, bool masks) : S
         await _writing.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
+            _hasSentClose |= buffer.Span is [CloseHeader, ..];
             _gathered.Write(buffer.Span);
             await DrainAsync(cancellationToken).ConfigureAwait(false);
         }

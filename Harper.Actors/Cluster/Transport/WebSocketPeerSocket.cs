@@ -269,7 +269,6 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
                     {
                         var frame = rest[..Threshold.SocketFrame.Piece(rest.Length, MaxFrameBytes)];
                         rest = rest[frame.Length..];
-                        if (_socket.State is not (WebSocketState.Open or WebSocketState.CloseReceived)) throw Closed();
                         await _stream.WriteFrameAsync(opcode, isFinal: rest.IsEmpty, frame).ConfigureAwait(false);
                         opcode = FrameOpcode.Continuation;
                     }

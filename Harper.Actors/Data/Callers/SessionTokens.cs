@@ -191,7 +191,7 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
         if (mark.IsTable)
             return database.Engine.Catalog is var catalog
                 && catalog.Tables.Keys.Concat(catalog.Dropped.Keys).Any(table => SessionMark.KeyOf(database.Name, table) == mark.Key);
-        foreach (var (origin, version) in database.Engine.Positions.CopyVector)
+        foreach (var (origin, version) in database.Engine.Positions.VisibleVector)
             if (version >= mark.Version && SessionMark.KeyOf(database.Name, origin) == mark.Key) return true;
 
         // A node without peers has nobody from whom its own changes could come back.

@@ -16,8 +16,17 @@ public sealed class LocalWriteGate
     /// <summary>Why clients' writes wait; null when they do not wait.</summary>
     public LocalWriteHold? Held => _hold;
 
+    /// <summary>Writes were let through although no peer has ruled out yet that this node's disk was rolled back.</summary>
+    internal bool IsUnconfirmed { get; set; }
+
     /// <summary>Raised when clients' writes may go on, so that the writer takes those that wait.</summary>
     internal event Action? Released;
+
+    internal void OnOpened(double now, bool holdsWrites)
+    {
+        if (holdsWrites) Hold(now, "peers are asked whether they have own writes that are lost here");
+        else IsUnconfirmed = true;
+    }
 
     internal void Hold(double now, string reason)
     {

@@ -18,8 +18,8 @@ namespace Harper.Actors.TransactionLog;
 /// </summary>
 internal sealed class TransactionLogActor : DescribedActor, IWithTimers
 {
-    /// <summary>The log waits for a bucket as for a member that is connected. No node has this name.</summary>
-    private static readonly NodeName Bucket = new("~bucket");
+    /// <summary>The log waits for a bucket or a replication slot as for a member that is connected. No node has these names.</summary>
+    private static readonly NodeName Bucket = new("~bucket"), Slot = new("~slot");
 
     private readonly DatabaseHandle _database;
     private readonly LogTail _tail;
@@ -123,6 +123,7 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
             _settings.Retention.TotalMilliseconds, _settings.MaxBytes, _settings.AwayGrace.TotalMilliseconds, _settings.CapGrace.TotalMilliseconds);
         var readers = members.Select(member => new LogReader(member.Name, Confirmed(confirmed, member.Name), member.AwaySinceMs)).ToList();
         if (_database.Engine.Journal is { } bucket) readers.Add(new LogReader(Bucket, bucket.Position, null));
+        readers.AddRange(ReplicationSlot.Retaining(_database.Engine).Select(slot => new LogReader(Slot, slot.Confirmed, null)));
         var forRoom = _allowance is null ? null : RetentionPolicy.MakeRoom(state, _allowance, readers, _holds.Positions);
         if ((forRoom ?? RetentionPolicy.Decide(state, readers, _holds.Positions)) is not { } trim)
         {
@@ -169,7 +170,7 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         Publish("retention", what);
         foreach (var reader in trim.CutOff)
         {
-            if (reader.Name == Bucket || !_cutOff.Add((reader.Name, reader.Confirmed ?? 0))) continue;
+            if (reader.Name == Bucket || reader.Name == Slot || !_cutOff.Add((reader.Name, reader.Confirmed ?? 0))) continue;
             var who = $"Node {reader.Name} will need a copy of database '{_database.Name}' when it comes back: the log no longer has what follows "
                 + $"{Time(reader.Confirmed ?? 0)}, which it confirmed last" + (reader.AwaySinceMs is { } since ? $"; it is away since {Time(since)}" : "");
             _log.Warning("{Who}", who);

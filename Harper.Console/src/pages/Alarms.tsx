@@ -20,7 +20,7 @@ const remedies: Record<string, string> = {
   connection: 'The nodes keep reconnecting. Check the network between them, and their logs.',
   lag: 'Check the disk and the CPU of the receiving node.',
   clock: 'Synchronize the clocks, for example with NTP.',
-  storage: 'Free some disk space, or repair the disk. Reads still work.',
+  storage: 'Free some disk space, or repair the disk. Until then, reads on that node may be stale, and those of strongly consistent tables can fail.',
   certificate: 'Renew or replace the certificate.',
   quarantine: 'The console of that node lists them with their reasons.',
   route: 'Correct replication.routes.',

@@ -1,6 +1,6 @@
 import {
   Archive, Bell, Blocks, Cable, Contact, Database, GitMerge, ListChecks, ListTree, type LucideIcon, Radio, Rocket, ScrollText, ShieldCheck, SquareCode,
-  Timer, Users, Waypoints,
+  Timer, TriangleAlert, Users, Waypoints,
 } from 'lucide-preact';
 import type { FunctionComponent } from 'preact';
 import { Applications } from '../applications/Applications';
@@ -19,6 +19,7 @@ import { Logs } from '../pages/Logs';
 import { Mqtt } from '../pages/Mqtt';
 import { Sessions } from '../pages/Sessions';
 import { Start } from '../pages/Start';
+import { Violations } from '../pages/Violations';
 import { SqlPage } from '../sql/SqlPage';
 import { StatementsPage } from '../sql/StatementsPage';
 import { PeoplePage } from '../users/PeoplePage';
@@ -54,6 +55,7 @@ const pages: PageEntry[] = [
   { path: 'sessions', title: 'Sessions and locks', needs: ['list_sessions'], View: Sessions, menu: operate(Cable) },
   { path: 'statements', title: 'Statements', needs: ['sql'], View: StatementsPage, menu: operate(Timer) },
   { path: 'conflicts', title: 'Write conflicts', needs: ['get_conflicts'], View: Conflicts, menu: operate(GitMerge) },
+  { path: 'violations', title: 'Constraint violations', needs: ['get_constraint_violations'], View: Violations, menu: operate(TriangleAlert) },
   { path: 'certificates', title: 'Certificates', needs: ['list_certificates'], View: Certificates, menu: operate(ShieldCheck) },
   { path: 'mqtt', title: 'MQTT clients', needs: ['get_metrics'], View: Mqtt, menu: operate(Radio) },
   { path: 'logs', title: 'Logs', needs: ['read_log'], View: Logs, menu: operate(ScrollText) },

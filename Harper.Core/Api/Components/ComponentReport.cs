@@ -14,6 +14,9 @@ public sealed record ComponentReport(string Name)
     /// <summary>Why the newest files do not run; null: they do.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>A deployment from a peer has failed here, and would fail again, because the node cannot write to its disk. Null: it can be sent.</summary>
+    public bool? AwaitsDisk { get; init; }
+
     /// <summary>What the running files ask for and do not get; null: nothing.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 }

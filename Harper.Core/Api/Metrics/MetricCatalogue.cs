@@ -26,6 +26,10 @@ public static class MetricCatalogue
     internal static readonly Metric PostgresBinds =
         Counter("harper.postgres.binds", None, "Queries and writes that had to be bound, because the statement cache lacked them", []);
     internal static readonly Metric PostgresErrors = Counter("harper.postgres.errors", None, "Errors that they were told, by SQLSTATE", ["code"]);
+    internal static readonly Metric SlotLag =
+        Gauge("harper.postgres.slot.lag", Seconds, "Age of the oldest transaction that a replication slot has not confirmed", ["database", "slot"], Max);
+    internal static readonly Metric SlotLost =
+        Gauge("harper.postgres.slot.lost", None, "1 if this node's log lacks changes that a replication slot needs", ["database", "slot"], Max);
     internal static readonly Metric MqttClients = Gauge("harper.mqtt.clients", None, "Connected clients of MQTT", []);
     internal static readonly Metric MqttSubscriptions = Gauge("harper.mqtt.subscriptions", None, "Topic filters of the connected clients", []);
     internal static readonly Metric MqttPublished = Counter("harper.mqtt.published", None, "Publishes of clients that were stored, by the table of their topics", ByTable);
@@ -46,6 +50,9 @@ public static class MetricCatalogue
     public static readonly Metric QuarantineSize = Gauge("harper.quarantine.size", Bytes, "Size of the transactions that are set aside", ByDatabase);
     internal static readonly Metric ConflictsWon =
         Counter("harper.conflicts", None, "Writes of other nodes that lost a conflict against one of this node", ByDatabase);
+
+    internal static readonly Metric ConstraintViolations =
+        Gauge("harper.constraint.violations", None, "Violations that merges have left in a table with local constraints", ByTable);
 
     public static readonly Metric TableRows = Gauge("harper.table.rows", None, "Rows of the table", ByTable);
     public static readonly Metric TableSize = Gauge("harper.table.size", Bytes, "The table's share of the stored rows, estimated by their number", ByTable);

@@ -20,7 +20,7 @@ public static class CertificateChoice
     {
         // Other nodes take the name in the certificate for the node's name, so they are never shown one that was given for another purpose. Clients get the
         // best there is.
-        var usable = all.Where(candidate => candidate.CanBeShown(now) && (use != CertificateRow.ReplicationUse || IsMeantFor(candidate, use))).ToList();
+        var usable = all.Where(candidate => candidate.CanBeShown(now) && (use != CertificateRow.ReplicationUse || candidate.Row.IsMeantFor(use))).ToList();
         if (serverName is { Length: > 0 })
         {
             var named = Best(usable.Where(candidate => HostsOf(candidate).Contains(serverName, StringComparer.OrdinalIgnoreCase)), use, self)
@@ -32,17 +32,15 @@ public static class CertificateChoice
 
     /// <summary>Higher is better. The first part that differs decides.</summary>
     private static (bool Usable, bool SignedByOther, bool MadeForThis, bool NamesHost, DateTimeOffset ValidTo) RankOf(CertificateCandidate candidate, string use, string self) => (
-        IsMeantFor(candidate, use),
+        candidate.Row.IsMeantFor(use),
         candidate.Row.IsSelfSigned is not true && !candidate.Facts.IsSelfIssued,
         candidate.Row.HasUse(use),
         CertificateNames.IsFor(candidate.Facts, self),
         candidate.Facts.ValidTo);
 
-    private static bool IsMeantFor(CertificateCandidate candidate, string use) => candidate.Row.HasUse(use) || candidate.Row.Uses is null or { IsEmpty: true };
-
     private static CertificateCandidate? Best(IEnumerable<CertificateCandidate> candidates, string use, string self) =>
         candidates.MaxBy(candidate => RankOf(candidate, use, self));
 
-    private static IEnumerable<string> HostsOf(CertificateCandidate candidate) =>
+    internal static IEnumerable<string> HostsOf(CertificateCandidate candidate) =>
         candidate.Row.Hosts is { IsEmpty: false } hosts ? hosts : CertificateNames.Of(candidate.Facts);
 }

@@ -21,7 +21,7 @@ public sealed record CertificateRow(string Name, string Pem)
     /// <summary>True when this node made it for itself; null when it came from elsewhere.</summary>
     public bool? IsSelfSigned { get; init; }
 
-    /// <summary>Any of <c>https</c>, <c>wss</c>, <c>operations</c> and <c>replication</c>; null when the row does not say.</summary>
+    /// <summary>Any of <c>https</c>, <c>operations</c>, <c>postgres</c>, <c>mqtt</c> and <c>replication</c>; null when the row does not say.</summary>
     public ImmutableArray<string>? Uses { get; init; }
 
     public ImmutableArray<string>? Hosts { get; init; }
@@ -34,6 +34,9 @@ public sealed record CertificateRow(string Name, string Pem)
     public double UpdatedTime { get; init; }
 
     public bool HasUse(string use) => Uses is { } uses && uses.Contains(use);
+
+    /// <summary>A row that names no use is meant for all.</summary>
+    internal bool IsMeantFor(string use) => HasUse(use) || Uses is null or { IsEmpty: true };
 
     /// <summary>Writing one row over the other would change nothing but the times.</summary>
     public bool SaysTheSameAs(CertificateRow other) =>

@@ -13,4 +13,8 @@ public static class RenewalPolicy
     }
 
     public static bool IsDue(CertificateFacts certificate, DateTimeOffset now) => now >= DueAt(certificate);
+
+    /// <summary>Half of the time for a renewal has passed. Tools such as certbot only begin when it is due, so an earlier alarm would be a false one.</summary>
+    internal static bool IsOverdue(CertificateFacts certificate, DateTimeOffset now) =>
+        now >= certificate.ValidTo - ((certificate.ValidTo - DueAt(certificate)) / 2);
 }

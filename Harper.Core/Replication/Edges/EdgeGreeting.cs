@@ -15,8 +15,12 @@ internal static class EdgeGreeting
 
     private const string Capability = "rows-1:";
 
-    public static ControlFrame.PeerName With(ControlFrame.PeerName name, RowFilter? filter) => filter is null || name.Announcement is not { } ours
-        ? name : name with { Announcement = ours with { Capabilities = ours.Capabilities.Add(Capability + filter.Id) } };
+    public static ControlFrame.PeerName With(ControlFrame.PeerName name, RowFilter? filter, TableFilter? declined = null)
+    {
+        if (filter is null || name.Announcement is not { } ours) return name;
+        var capabilities = ours.Capabilities.Add(Capability + filter.Id);
+        return name with { Announcement = ours with { Capabilities = capabilities, Declined = declined ?? TableFilter.None } };
+    }
 
     /// <summary>Null: the peer has the same filter, or neither has one.</summary>
     public static SessionClose? Refusal(ControlFrame.PeerName name, RowFilter? filter, NodeName self)

@@ -60,10 +60,14 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
         where filter.Up.GetValueOrDefault(table.Name)?.Matches(row) == false && GivenTo(view, table, logged.Change.Key, row) is null
         select (logged, entry.Stamp);
 
-    /// <summary>A tombstone does not say whose its row was. An edge gives those of its own deletes, and learns of the hub's by what the copy lacks.</summary>
+    /// <summary>A tombstone does not say whose its row was. An edge gives its tombstones, and learns of the hub's by what the copy lacks.</summary>
     private bool Passes(TableDefinition table, Row row) => table.Allows(TableFeature.RowFilter) && (row.HasValues
         ? filter.ConditionOf(table.Name, _toEdge)?.Matches(row) != false
-        : !_toEdge && row.Base.Origin == self);
+        : !_toEdge && (row.Base.Origin == self || MayBeLostByHubs(table, row)));
+
+    /// <summary>A hub that was rolled back may have sent one of its deletes only to this edge.</summary>
+    private static bool MayBeLostByHubs(TableDefinition table, Row tombstone) =>
+        !Agreement.AgreedOrigin.Is(tombstone.Base.Origin) && !Routing.SpreadFilter.Applies(table);
 
     /// <summary>The edge cannot tell a row that it has given from one that stays with it, so the hub names the last write that it has of the edge.</summary>
     private long AddReceipt(TableDefinition table, RecordKey key, Row row)

@@ -40,7 +40,12 @@ internal static class ReceivingRows
                 Received = step.State.Passing.Through ?? [],
             }
             : null;
-        step.Apply(new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep) { AskedAt = step.Copying.AskedAt }, null, bytes);
+        var request = new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep)
+        {
+            AskedAt = step.Copying.AskedAt,
+            Withheld = step.State.Theirs is { Declined: var declined } ? context.Withheld.Or(declined) : context.Withheld,
+        };
+        step.Apply(request, null, bytes);
         if (section.Range is { } copied) ReceivingCopy.OnRange(step, copied, section.Changes.Length, bytes);
     }
 

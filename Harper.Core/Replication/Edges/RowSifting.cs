@@ -28,6 +28,9 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     private readonly List<(LoggedChange Logged, Stamp Stamp)> _beside = [];
     private long _bytes;
 
+    /// <summary>The Raft commit that has altered the table of the current change after that change; null: none has.</summary>
+    private Stamp? _laterDdl;
+
     /// <summary>Returns the version of the newest Raft commit that this node's rows may show.</summary>
     public Func<double> LatestCommit { get; init; } = static () => 0;
 
@@ -94,6 +97,8 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
             return false;
         }
 
+        _laterDdl = _toEdge ? LaterDdl(catalog, table, entry.Stamp) : null;
+
         // A write of the edge was refused, or has met a row or a delete of which the edge knows nothing.
         var mayBeAstray = _toEdge && !was && !stays && entry.Stamp.Origin == filter.Edge;
         if (mayBeAstray && IsAstray(logged, entry.Stamp, read(table, change.Key), condition)) Replace(table, change.Key, condition, entry.Stamp);
@@ -106,6 +111,8 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         if (!was && !stays) return !_toEdge && note.Kind.HasFlag(RowNoteKind.Given);
         if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, change.Key, condition, note.Kind.HasFlag(RowNoteKind.Given), entry.Stamp);
         var isMissed = _missed.Count > 0 && (stays ? _missed.Contains((table.Name, change.Key)) : _missed.Remove((table.Name, change.Key)));
+        if (!isMissed && note.Kind.HasFlag(RowNoteKind.FollowsUnsent) && read(table, change.Key) is { IsGoneHere: false } whole)
+            AddRow(table, change.Key, whole, upTo: entry.Stamp with { Version = Math.BitDecrement(entry.Stamp.Version) });
         if (stays || !_toEdge) return !isMissed;
 
         // A row that is the edge's again stays there, and is completed when the stream comes to that change.
@@ -177,6 +184,17 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     {
         foreach (var (change, stamp) in CounterWatermarks.ChangesOf(table.Name, key, row).Where(each => !(each.Stamp > upTo)))
             Add(new LoggedChange(change, IsStub: false, BlobValue.Files(change.Value) is null ? HeldKind.None : HeldKind.WithBlobs), stamp);
+
+        // The row was read with its present columns. An empty patch changes nothing, but makes the edge's reads wait for that schema.
+        if (_laterDdl is { } altered && altered > row.Latest)
+            Add(new LoggedChange(new Change(table.Name, key, ChangeKind.Patch, EncodedRecord.Empty), IsStub: false), altered);
+    }
+
+    private static Stamp? LaterDdl(DatabaseCatalog catalog, TableDefinition table, Stamp stamp)
+    {
+        if (table.Declaration is not { } declared || !AgreedOrigin.Is(stamp.Origin)) return null;
+        var version = catalog.Schema.Versions.GetValueOrDefault(declared.RowKey);
+        return version > stamp.Version ? stamp with { Version = version } : null;
     }
 
     private void Add(in LoggedChange logged, Stamp stamp)

@@ -34,12 +34,16 @@ internal sealed class ClusterVersion
         // A node that is still joining must not turn features off, unless the cluster has admitted an older node too.
         if (!Unknown.Any()) Active = _oldest;
         else if (finalized <= _oldest) Active = finalized;
+        ReadsCounterRuns = !peers.IsEmpty && IsAtLeast(V050) && !peers.ContainsValue(NodeJs);
     }
 
     public ImmutableSortedDictionary<NodeName, Version?> Peers { get; }
 
     /// <summary>Null: a member may run any release.</summary>
     public Version? Active { get; }
+
+    /// <summary>A single node needs no runs, so it keeps its file format.</summary>
+    public bool ReadsCounterRuns { get; }
 
     public IEnumerable<NodeName> Unknown => Running(null);
 

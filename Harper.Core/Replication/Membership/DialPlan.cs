@@ -26,6 +26,14 @@ public sealed record DatabaseLink(DatabaseName Database, TableFilter Receives, T
     internal TableFilter SessionSends => Rows?.Sends ?? Sends;
 
     public bool IsDialled => !SessionReceives.IsNone;
+
+    /// <summary>The tables that this node receives from a hub through a row filter, but does not send to it. Its writes to them stay local.</summary>
+    internal TableFilter WithheldFrom(NodeName peer) =>
+        Rows is { } rows && rows.Filter.Edge != peer ? rows.Filter.Limited(toEdge: true).Without(rows.Sends) : TableFilter.None;
+
+    /// <summary>The tables that this node sends to an edge through a row filter, but does not accept from it. The edge's writes to them stay local.</summary>
+    internal TableFilter DeclinedFrom(NodeName peer) =>
+        Rows is { } rows && rows.Filter.Edge == peer ? rows.Filter.Limited(toEdge: true).Without(rows.Receives) : TableFilter.None;
 }
 
 /// <summary>One peer of the plan. It is known by a node record, a route, or both.</summary>
@@ -54,6 +62,9 @@ public sealed record PeerPlan(
     internal ImmutableArray<NodeName> Hubs { get; init; } = [];
 
     internal bool IsLeaf => !Hubs.IsEmpty;
+
+    /// <summary>The peer is a leaf, or an edge of this node.</summary>
+    internal bool IsAttached(DatabaseName database) => IsLeaf || Links.GetValueOrDefault(database)?.Rows?.Filter.Edge == Peer;
 
     /// <summary>The peer is a member, but no neighbour: it has no links, and is heard and called through hubs (<see cref="Tree"/>).</summary>
     internal bool IsFar { get; init; }

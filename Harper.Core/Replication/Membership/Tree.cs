@@ -38,7 +38,7 @@ internal static class Tree
     /// <summary>The hub that speaks for a leaf or an edge. Only one does, since an original may count an addition twice that it gets again.</summary>
     internal static NodeName? FirstHub(DialPlan plan, NodeName node, DatabaseName database)
     {
-        if (plan.Find(node) is not { } peer || !(peer.IsLeaf || peer.Links.GetValueOrDefault(database)?.Rows?.Filter.Edge == node)) return null;
+        if (plan.Find(node) is not { } peer || !peer.IsAttached(database)) return null;
         IEnumerable<NodeName> hubs = peer.IsLeaf ? peer.Hubs : Edges.EdgeLinks.HubsOf(peer.Record, database).OfType<NodeName>().Append(plan.Self).Order();
         return hubs.Where(hub => hub == plan.Self || plan.Find(hub) is not null).Select(NodeName? (hub) => hub).FirstOrDefault();
     }

@@ -30,8 +30,10 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     private long? _boundedTo;
     private IStoreBatch? _batch;
     private Receipts? _receipts;
+    private MergedGeneratedColumns? _generated;
     private GroupConflicts? _conflicts;
     private QuarantineEntries? _quarantine;
+    private Dictionary<double, LoggedTransaction>? _withdrawn;
 
     public DatabaseState State { get; } = state;
 
@@ -75,6 +77,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>The changes of edges that this group has refused; null: none.</summary>
     public List<(Edges.RowFilter Filter, CopiedChange Copied)>? Refused { get; set; }
 
+    /// <summary>Rows of a new table that are too many to hold, and are read only while the batch is written. No request of the group sees them.</summary>
+    public IEnumerable<PendingRow>? StreamedRows { get; set; }
+
     public Reading.VisibleRecords Visible => field is { } known && known.Now == Now ? known : field = new(Now);
 
     public ShapeCache Shapes { get; } = scratch.Shapes;
@@ -112,6 +117,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
 
     public bool HasRoutedChanges { get; set; }
 
+    /// <summary>Some request may have changed rows without a check of their local constraints.</summary>
+    public bool HasUncheckedChanges { get; set; }
+
     /// <summary>Null: no transaction of the group has needed one, or rows have changed past it.</summary>
     public Core.Constraints.ConstraintJudge? Constraints { get; set; }
 
@@ -122,6 +130,11 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     public bool AdvancesRun { get; set; }
 
     public long BeginTransaction() => ++_transaction;
+
+    public bool IsInLastTransaction(PendingRow row) => row.Transaction == _transaction;
+
+    /// <summary>The rows that the running request has replaced, each with the form that it had before.</summary>
+    public IEnumerable<(PendingRow Row, Row? Before)> Replacements => _undoRows.Select(undo => (undo.Row, undo.Current));
 
     /// <summary>The memory for the changes of the transaction that is being resolved. Only one transaction may use it at a time.</summary>
     public CommitScratch Scratch => scratch;
@@ -166,6 +179,8 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     {
         _undoRows.Add((row, row.Current, row.Changed));
         if (next is not null && row.Table.Renaming is { } renaming) next = renaming.Apply(next);
+        if (next is not null && MergedGeneratedColumns.Concerns(row.Table.Definition, next))
+            next = (_generated ??= new(this)).Recompute(row.Table.Definition.Declaration!, next);
         // A new row uses the bytes of its request; a merged row has bytes of its own, which count.
         if (next is not null && row.Stored is not null) Hold(next.Value.Values.Length);
         if (next is null) row.Table.Rules.OnRemoved(this, row);
@@ -196,6 +211,18 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         LogEntryCodec.Write(scratch.Entry.Begin(Batch, entry.Position), entry, TablesInLog(entry.Stamp.Version), State.Origins);
         State.LogBytes += scratch.Entry.End() - entry.Bytes;
     }
+
+    /// <summary>Like <see cref="Relog"/>, for an entry that may still be in memory, or that this group reads again.</summary>
+    public void Withdraw(LoggedTransaction entry)
+    {
+        var bytesBefore = State.LogBytes;
+        Relog(entry);
+        (_withdrawn ??= [])[entry.Position] = entry with { Bytes = entry.Bytes + (int)(State.LogBytes - bytesBefore) };
+        State.WithdrawnTo = Math.Max(State.WithdrawnTo, entry.Position);
+    }
+
+    /// <summary>The store shows an entry as it was until this group is written.</summary>
+    public LoggedTransaction WithoutWithdrawn(LoggedTransaction entry) => _withdrawn?.GetValueOrDefault(entry.Position) ?? entry;
 
     /// <summary>Gives some of the rows that the running request has changed the form that they had before it.</summary>
     /// <param name="which">Gets a row and that form.</param>

@@ -41,6 +41,9 @@ public abstract record CommitRequest
         /// <summary>For each write to an incomplete replica: whether a complete one has the record, if it has answered. Null: none was asked.</summary>
         internal bool?[]? ExistsOnPeer { get; init; }
 
+        /// <summary>Null if no default of a table with local constraints needs a sequence.</summary>
+        internal Constraints.SequenceDefaults? SequenceDefaults { get; init; }
+
         /// <summary>Null: every write may be skipped.</summary>
         internal WriteSteps? Steps { get; init; }
 
@@ -168,6 +171,9 @@ public abstract record CommitRequest
 
         /// <inheritdoc cref="CopyChunk.AskedAt"/>
         public double AskedAt { get; init; } = double.PositiveInfinity;
+
+        /// <summary>The filtered tables of which this edge sends nothing to that hub, or of which that hub accepts nothing.</summary>
+        public TableFilter Withheld { get; init; } = TableFilter.None;
     }
 
     /// <summary>Ends a copy: <c>through</c> and the floor rise to its vector, and its cursor is removed (rule 21).</summary>

@@ -60,8 +60,12 @@ internal sealed class CommitScratch
         return row.Become(table, key, stored);
     }
 
+    /// <summary>The increments that <see cref="CounterRunWriter"/> pins at the end of the group.</summary>
+    public List<(PendingRow Row, CounterAdd First)> Pins { get; } = [];
+
     public void Clear()
     {
+        Pins.Clear();
         // Clearing a dictionary takes as long as its largest content needed, so a small group takes its rows out one by one.
         var isSmall = Touched.Count < FewRows;
         foreach (var row in Touched)

@@ -17,7 +17,7 @@ internal static class CounterRange
         var any = false;
         foreach (ref readonly var write in writes.AsSpan()) any |= write.HasAdds;
         if (!any) return null;
-        if (writes.Any(HasForgedIncrement)) return new(CommitRejection.InvalidValue, "The name '__exact__' is reserved in an increment");
+        if (writes.Any(HasForgedIncrement)) return new(CommitRejection.InvalidValue, "The names '__exact__' and '__total__' are reserved in an increment");
         if (Rounded(group, writes) is { } name)
             return new(CommitRejection.InvalidValue, $"The amount for property {name} would be rounded: add at most 2^53 at a time");
         for (var i = 0; i < changes.Count; i++)
@@ -30,7 +30,7 @@ internal static class CounterRange
     private static bool HasForgedIncrement(LocalWrite write)
     {
         for (var reader = new RecordReader(write.Value); write is { HasAdds: true, Source: WriteSource.Client } && reader.MoveNext();)
-            if (Increment.IsExact(reader.Value)) return true;
+            if (Increment.IsExact(reader.Value) || RunningTotal.IncrementIn(reader.Value) is not null) return true;
         return false;
     }
 

@@ -182,6 +182,8 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) =>
         _state.ById.Values.Where(life => life.Name == table.Name && life.Stored.DroppedAt is null).Select(life => life.KeyMarks.Of(first)).Append(0).Max();
 
+    Dictionary<string, Constraints.ReservedValues> IDatabaseEngine.ReadSequenceRanges() => StoredRanges.Read(_state.Store);
+
     IEnumerable<UsedKey> IDatabaseEngine.GeneratedKeys(double now) =>
         from table in _state.ById.Values
         from mark in table.KeyMarks.All
@@ -205,6 +207,8 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     ImmutableDictionary<string, long> IDatabaseEngine.ReceivedBlobs(NodeName via) => _state.Blobs.Offsets.Of(via, isCopying: Positions.Copy is not null);
 
     List<byte[]> IDatabaseEngine.ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => KeptConflicts.Read(_state.Store, tables, id, limit);
+
+    List<(int Table, double? EndsAt)> IDatabaseEngine.ListOverwrittenRows() => KeptConflicts.ListRows(_state.Store);
 
     Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => _state.ById.GetValueOrDefault(table.Id)?.Keeping;
 
@@ -254,6 +258,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         {
             Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
             Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided, DroppedKeys = new(_state.Commits),
+            OverwrittenRowsRevision = _state.OverwrittenRowsRevision + 1,
             HasBorders = _state.HasBorders, Successors = _state.Successors,
         };
         if (copy is { } progress)
@@ -379,6 +384,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
         var mayRelease = _state.Quarantine.NextRelease <= now;
         GroupResolution.ReleaseDue(group);
         step.Resolve(group);
+        _state.RunWriter.LogPins(group);
 
         // Only the evaluation of a schema change leaves something to store.
         var isOnlyDraft = step.Requests is [CommitRequest.Draft] && !mayRelease && _shown is null && !Name.IsSystem;
@@ -492,6 +498,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
             Undecided = _state.Undecided,
             PartialSums = _state.PartialSums,
             Conflicts = _state.Conflicts,
+            OverwrittenRowsRevision = _state.OverwrittenRowsRevision,
             Shares = _state.Shares,
             OwnVersion = ShareTracking.OwnVersion(_state),
             IsUnsynced = !_state.Settings.Sync && _state.MayBeUnsynced,

@@ -68,7 +68,7 @@ internal static class DatabaseLoading
     {
         var kind = MetaKeys.Kind(key);
         var first = MetaKeys.First(key);
-        if (kind == MetaKind.Survey) return;
+        if (kind is MetaKind.Survey or MetaKind.SequenceRanges) return;
         if (kind == MetaKind.IndexBuilds)
         {
             IndexBuilds.Load(state, key, stored);
@@ -173,7 +173,8 @@ internal static class DatabaseLoading
             if (double.IsPositiveInfinity(releaseAt)) continue;
             var stored = QuarantineCodec.Read(cursor.Value);
             var origin = stored.Entry.Transaction.Stamp.Origin;
-            if (!double.IsNaN(stored.Previous) && !heldBack.ContainsKey(origin)) heldBack = heldBack.SetItem(origin, stored.Previous);
+            if (double.IsNaN(stored.Previous)) state.Positions = state.Positions.WithDeferredCopy(stored.Entry.Transaction.Stamp);
+            else if (!heldBack.ContainsKey(origin)) heldBack = heldBack.SetItem(origin, stored.Previous);
         }
 
         state.Positions = state.Positions with { HeldBack = heldBack };

@@ -52,6 +52,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>No table was renamed after this version; 0: none ever was.</summary>
     public double LastRenameAt { get; set; }
 
+    /// <inheritdoc cref="DatabaseCatalog.WithdrawnTo"/>
+    public double WithdrawnTo { get; set; }
+
     /// <inheritdoc cref="Commit.DeferredTables"/>
     public ImmutableDictionary<TableName, TableSpec> DeferredTables { get; set; } = [];
 
@@ -83,6 +86,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <inheritdoc cref="EngineStatistics.Conflicts"/>
     public long Conflicts { get; set; }
 
+    /// <summary>Rises whenever the overwritten rows among the conflicts may have changed.</summary>
+    public long OverwrittenRowsRevision { get; set; }
+
     public OwnWriteClaims OwnWriteClaims { get; set; } = OwnWriteClaims.None;
 
     /// <summary>The last row that the running copy brought to this process. The stored cursor may stand before it.</summary>
@@ -90,6 +96,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     /// <summary>The rows of the running copy that have got <see cref="SettledSums"/> of the source, whose additions count however old they are.</summary>
     public HashSet<(int Table, Keys.RecordKey Key)> TakenSums { get; set; } = [];
+
+    public CounterRunWriter RunWriter { get; } = new();
 
     /// <summary>Null: no bucket follows the database.</summary>
     public Journal.JournalMark? Journal { get; set; }
@@ -170,6 +178,7 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
             Hidden = hidden.ToFrozenDictionary(),
             Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Key == pair.Value.Name ? pair.Value.Definition : StageOf(pair.Value, pair.Key)),
             HasRenamedTables = LastRenameAt > 0,
+            WithdrawnTo = WithdrawnTo,
             NeedsRelease5 = Format >= MetaKeys.CounterFormat,
             OnceStrict = changed is null || StrictGuard.DroppedOf(changed).Count > 0 ? StrictGuard.DroppedOf(ById.Values) : Published.OnceStrict,
         };

@@ -27,14 +27,14 @@ internal static class EarlySums
         foreach (var add in adds)
         {
             if (kept < next.Adds.Length && next.Adds[kept] == add) kept++;
-            else if (!full.Contains(add.Name)) group.Receipts.Add(add.Stamp, row);
+            else if (add.Total is not null || !full.Contains(add.Name)) group.Receipts.Add(add.Stamp, row);
             else Keep(group, row, add, next.Alive ? 0 : SetAt(group, row, add.Name, stamps.Of(add.Name)));
         }
     }
 
     /// <summary>Merges a change that came in the order of its origin. Any other may be the row of a copy, which contains additions already.</summary>
     public static bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp) =>
-        row.Current is { Adds.Length: >= Counter.MaxAdds } current && stamp > current.Base && stamp < current.Latest
+        row.Current is { } current && Counter.IsFull(current) && stamp > current.Base && stamp < current.Latest
         && !(change.Kind == ChangeKind.Patch && MergedRows.Holds(current, stamp))
             ? MergeLate(group, row, current, change, stamp) : group.Apply(row, change, stamp);
 

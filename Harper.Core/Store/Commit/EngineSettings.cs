@@ -28,6 +28,11 @@ public sealed record EngineSettings
     /// <summary>False: nobody sends <see cref="IndexBuilds.Slice"/>, as in offline tools, so each index is built within one commit.</summary>
     internal bool BuildsIndexesInSlices { get; init; }
 
+    /// <summary>Whether the node has peers, and all of them can read the running totals of hot counters (rule 4).</summary>
+    internal Func<bool> PeersReadCounterRuns { get; init; } = static () => false;
+
+    internal int HotIncrements { get; init; } = Records.CounterRuns.HotIncrements;
+
     public int MaxRecordsPerTransaction { get; init; } = 100_000;
 
     public long MaxTransactionBytes { get; init; } = 64L << 20;

@@ -27,6 +27,7 @@ internal sealed class GroupSealing
     private readonly List<TableState> _moved = [];
     private readonly List<(byte[] Key, byte[] Stored)> _uncopied = [];
     private DeclaredEntries? _declared;
+    private Constraints.ViolationQueue? _violations;
     private long _logBytes = -1;
 
     /// <summary>Tables whose number of rows the last group changed.</summary>
@@ -48,6 +49,7 @@ internal sealed class GroupSealing
             if (!table.IsDropped) table.FormerValues?.Follow(group.State.Store);
         foreach (var table in group.ChangedTables) table.Surveying.Follow();
         WriteRows(group);
+        _violations?.Seal(group);
         foreach (var table in group.ChangedTables)
             if (table.IsDropped) group.State.Blobs.References.DropTable(table.Id);
         group.State.Blobs.References.Seal(group);
@@ -61,6 +63,7 @@ internal sealed class GroupSealing
         foreach (var table in group.ChangedTables) table.VectorIndexes?.Begin(group.State.Commits + 1);
         if (group.SchemaChanged) RaiseFormatOfTables(group);
         if (!group.Positions.RowFilters.IsEmpty) RaiseFormat(group, MetaKeys.RoutedFormat);
+        if (group.Positions.DecodingFloor is not null) RaiseFormat(group, MetaKeys.CounterFormat);
         RoutingResolution.AdvanceRun(group);
         var positions = group.Positions with { Head = group.Head, ReceiptsFrom = group.Positions.ReceiptsFrom ?? group.State.Positions.Through };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
@@ -82,6 +85,7 @@ internal sealed class GroupSealing
     private static void RaiseFormatOfTables(CommitGroup group)
     {
         if (group.State.Schema.HasExtendedFeatures) RaiseFormat(group, MetaKeys.ExtendedSchemaFormat);
+        if (group.State.Schema.IsActiveActive) RaiseFormat(group, MetaKeys.CounterFormat);
         foreach (var table in group.ChangedTables)
         {
             RaiseFormat(group, table.Rules.FormatOf(table.Definition));
@@ -92,13 +96,14 @@ internal sealed class GroupSealing
             if (table.Definition.RenamedAt > 0) RaiseFormat(group, MetaKeys.RenamedTableFormat);
             if (table.IsSchema || table.Renaming is not null) RaiseFormat(group, MetaKeys.DeclaredFormat);
             if (!table.Builds.IsEmpty || table.Definition.Declaration is { HasOnlineChanges: true }) RaiseFormat(group, MetaKeys.OnlineFormat);
-            if (table.Definition.Declaration is { HasCounters: true }) RaiseFormat(group, MetaKeys.CounterFormat);
+            if (table.Definition.Declaration is { HasCounters: true } or { Placement.HasLocalConstraints: true } or { IsFence: true })
+                RaiseFormat(group, MetaKeys.CounterFormat);
         }
     }
 
     private static void RaiseFormatOfIncrements(CommitGroup group, Row row)
     {
-        if (!row.Adds.Any(static add => add.Exact is not null)) return;
+        if (!row.Adds.Any(static add => add.Exact is not null || add.Total is not null)) return;
         RaiseFormat(group, MetaKeys.CounterFormat);
 
         // The next catalog tells the streams to stop for peers of an earlier release.
@@ -120,43 +125,47 @@ internal sealed class GroupSealing
         foreach (var row in group.Touched)
             if (row.Changed && !row.Table.IsDropped)
                 _rows.Add(row);
-        var mayHaveBlobs = group.State.Blobs.Any;
         RunSort.Sort(CollectionsMarshal.AsSpan(_rows), Compare);
         PrepareSurveys(group.State);
         group.State.RecentWrites.Note(group, _rows);
-        foreach (var row in _rows)
-        {
-            StoreKeys.Row(_key.Clear(), row.Table.Id, row.Key.Span);
-            if (row.Current is { } current)
-            {
-                if (row.Table.Definition.Declaration is not null) row.Table.DecidedTo = Math.Max(row.Table.DecidedTo, current.Latest.Version);
-                if (current.IsEvicted) RaiseFormat(group, MetaKeys.EvictedFormat);
-                if (!current.Adds.IsEmpty && group.State.Format < MetaKeys.CounterFormat) RaiseFormatOfIncrements(group, current);
-                RowCodec.WriteHead(current, current.IsPassing ? _value.Clear().Byte(RowCodec.PassingMark) : _value.Clear(), row.Table.StoredShapes);
-                var values = current.Value.Values.Span;
-                if (Threshold.LongValue.IsExceeded(values.Length, LongValueBytes)) group.Batch.Put(Family.Rows, _key.Written, _value.Written, values);
-                else group.Batch.Put(Family.Rows, _key.Written, _value.Bytes(values).Written);
-            }
-            else group.Batch.Delete(Family.Rows, _key.Written);
-
-            if (mayHaveBlobs) group.State.Blobs.References.Count(row.Table.Id, row.Stored?.Value ?? EncodedRecord.Empty, row.Current?.Value ?? EncodedRecord.Empty);
-            Count(row);
-            row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, Kept(row.Stored), Kept(row.Current), row.Table.Rows);
-            row.Table.Touches(row.Key);
-            group.State.InFlightRows.OnWritten(row);
-            row.Table.WrittenTo = group.Head;
-            row.Table.ChangedIn = group.State.Commits + 1;
-            row.Table.Columns.Note(row.Key, group.State.Commits + 1);
-            row.Table.FormerValues?.Note(row.Key, row.Current);
-            row.Table.Rules.OnSealed(group, row);
-            var visible = _index.Add(row);
-            row.Table.Surveys.Note(row, visible, group.State.Commits + 1);
-            foreach (var declared in row.Table.Definition.Indexes)
-                (_declared ??= DeclaredIndexing.EntriesOf(group.State)).Add(row.Table, declared, row.Key, row.Stored, row.Current, _index);
-            if (Threshold.IndexBytesOfGroup.IsExceeded(_index.Bytes, IndexBytes)) _index.WriteTo(group.Batch);
-        }
-
+        foreach (var row in _rows) WriteRow(group, row);
         _rows.Clear();
+        if (group.StreamedRows is not { } streamed) return;
+        foreach (var row in streamed) WriteRow(group, row);
+    }
+
+    private void WriteRow(CommitGroup group, PendingRow row)
+    {
+        StoreKeys.Row(_key.Clear(), row.Table.Id, row.Key.Span);
+        if (row.Current is { } current)
+        {
+            if (row.Table.Definition.Declaration is not null) row.Table.DecidedTo = Math.Max(row.Table.DecidedTo, current.Latest.Version);
+            if (current.IsEvicted) RaiseFormat(group, MetaKeys.EvictedFormat);
+            if (!current.Adds.IsEmpty && group.State.Format < MetaKeys.CounterFormat) RaiseFormatOfIncrements(group, current);
+            RowCodec.WriteHead(current, current.IsPassing ? _value.Clear().Byte(RowCodec.PassingMark) : _value.Clear(), row.Table.StoredShapes);
+            var values = current.Value.Values.Span;
+            if (Threshold.LongValue.IsExceeded(values.Length, LongValueBytes)) group.Batch.Put(Family.Rows, _key.Written, _value.Written, values);
+            else group.Batch.Put(Family.Rows, _key.Written, _value.Bytes(values).Written);
+        }
+        else group.Batch.Delete(Family.Rows, _key.Written);
+
+        if (group.State.Blobs.Any)
+            group.State.Blobs.References.Count(row.Table.Id, row.Stored?.Value ?? EncodedRecord.Empty, row.Current?.Value ?? EncodedRecord.Empty);
+        Count(row);
+        row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, Kept(row.Stored), Kept(row.Current), row.Table.Rows);
+        row.Table.Touches(row.Key);
+        group.State.InFlightRows.OnWritten(row);
+        row.Table.WrittenTo = group.Head;
+        row.Table.ChangedIn = group.State.Commits + 1;
+        row.Table.Columns.Note(row.Key, group.State.Commits + 1);
+        row.Table.FormerValues?.Note(row.Key, row.Current);
+        row.Table.Rules.OnSealed(group, row);
+        var visible = _index.Add(row);
+        if (row.Table.Definition.HasLocalConstraints) (_violations ??= new()).Add(group, row, visible);
+        row.Table.Surveys.Note(row, visible, group.State.Commits + 1);
+        foreach (var declared in row.Table.Definition.Indexes)
+            (_declared ??= DeclaredIndexing.EntriesOf(group.State)).Add(row.Table, declared, row.Key, row.Stored, row.Current, _index);
+        if (Threshold.IndexBytesOfGroup.IsExceeded(_index.Bytes, IndexBytes)) _index.WriteTo(group.Batch);
     }
 
     private void PrepareSurveys(DatabaseState state)

@@ -82,6 +82,9 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>The same for all ranges and all tables, also dropped ones. It can still be asked after the database was closed.</summary>
     internal IEnumerable<UsedKey> GeneratedKeys(double now) => [];
 
+    /// <inheritdoc cref="StoredRanges.Read"/>
+    internal Dictionary<string, Constraints.ReservedValues> ReadSequenceRanges() => [];
+
     /// <summary>Reads one record without the cost of a snapshot. False: ask a view, because none was found, the schema has changed, or it may name blobs.</summary>
     bool TryReadLatest(DatabaseCatalog catalog, TableDefinition table, RecordKey key, double now, out VisibleRecord record)
     {
@@ -109,6 +112,9 @@ public interface IDatabaseEngine : IDisposable
 
     /// <inheritdoc cref="Conflicts.KeptConflicts.Read"/>
     internal List<byte[]> ReadConflicts(IReadOnlySet<int> tables, Guid? id, int limit) => [];
+
+    /// <inheritdoc cref="Conflicts.KeptConflicts.ListRows"/>
+    internal List<(int Table, double? EndsAt)> ListOverwrittenRows() => [];
 
     /// <summary>Null: there is no such table.</summary>
     internal Routing.KeeperNotes? NotesOf(TableDefinition table) => null;
@@ -206,6 +212,9 @@ public sealed record EngineStatistics(
 
     /// <summary>How many changes of other nodes lost a conflict against a write of this node since the start (rule 38).</summary>
     internal long Conflicts { get; init; }
+
+    /// <inheritdoc cref="DatabaseState.OverwrittenRowsRevision"/>
+    internal long OverwrittenRowsRevision { get; init; }
 
     /// <summary>Who has written to which agreed table without asking the cluster, since the start.</summary>
     internal ImmutableDictionary<(TableName Table, NodeName Origin), UndecidedWrite> Undecided { get; init; } =

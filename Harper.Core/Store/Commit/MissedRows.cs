@@ -30,18 +30,25 @@ internal static class MissedRows
     /// <param name="below">Changes from this version on were applied already.</param>
     public static void TakeUp(CommitGroup group, TableState table, double below = double.PositiveInfinity)
     {
-        var log = new LogScan(group.State);
 
         // This start misses none of them, because no position is below the version of its entry (rule 11).
-        for (var after = Math.BitDecrement(table.Definition.Began); ;)
+        var first = Math.Max(table.Definition.Began, table.Definition.Declaration?.Life.SwappedAt ?? 0);
+        foreach (var transaction in LoggedAfter(group, Math.BitDecrement(first))) TakeUp(group, table, transaction, below);
+    }
+
+    /// <summary>The transactions after a position of the log, including those of this group.</summary>
+    public static IEnumerable<LoggedTransaction> LoggedAfter(CommitGroup group, double after)
+    {
+        var log = new LogScan(group.State);
+        while (true)
         {
             var stretch = log.Read(after, group.State.Positions.Head, StretchBytes);
-            foreach (var transaction in stretch.Transactions) TakeUp(group, table, transaction, below);
+            foreach (var transaction in stretch.Transactions) yield return group.WithoutWithdrawn(transaction);
             if (stretch.Transactions.IsEmpty) break;
             after = stretch.ReadThrough;
         }
 
-        foreach (var transaction in group.Logged) TakeUp(group, table, transaction, below);
+        foreach (var transaction in group.Logged) yield return group.WithoutWithdrawn(transaction);
     }
 
     private static void TakeUp(CommitGroup group, TableState table, LoggedTransaction transaction, double below)

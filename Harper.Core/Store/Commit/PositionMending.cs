@@ -20,7 +20,9 @@ internal static class PositionMending
         var positions = before;
         if (Lost(MetaKind.Head)) positions = positions with { Head = Newest(state, positions) };
         if (Lost(MetaKind.MissingRows)) positions = ReplicaTransitions.Mark(positions, MissingCause.Repair);
+        if (Lost(MetaKind.MayHaveLostRows)) positions = positions with { LostUpTo = positions.Head };
         if (Lost(MetaKind.TrimmedTo)) positions = positions with { TrimmedTo = positions.Head };
+        if (Lost(MetaKind.DecodingFloor)) positions = positions with { DecodingFloor = new(positions.Head, positions.Head) };
         if (Lost(MetaKind.HasHistory)) positions = positions with { HasHistory = !positions.Through.IsEmpty };
         foreach (var (kind, id) in unreadable)
         {

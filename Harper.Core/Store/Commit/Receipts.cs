@@ -19,6 +19,9 @@ internal sealed class Receipts(CommitGroup group)
 
     private readonly Dictionary<(Stamp Stamp, RowAddress Row), byte[]> _added = [];
     private readonly ByteBuilder _key = new(64);
+    private IncrementHistory? _increments;
+
+    public IncrementHistory Increments => _increments ??= new IncrementHistory(group);
 
     public static void RemoveAll(IStoreBatch batch) => batch.DeleteRange(Family.Index, Prefix, StoreKeys.After(Prefix));
 
@@ -27,7 +30,7 @@ internal sealed class Receipts(CommitGroup group)
     {
         var tableAt = Prefix.Length + sizeof(uint) + sizeof(double);
         using var cursor = group.State.Store.Cursor(Family.Index);
-        for (cursor.Seek(Prefix); cursor.Valid; cursor.Next())
+        for (cursor.Seek(Prefix); IsAtReceipt(cursor); cursor.Next())
         {
             if (BinaryPrimitives.ReadInt32BigEndian(cursor.Key[tableAt..]) == table && which(new(cursor.Key[(tableAt + sizeof(uint))..].ToArray())))
                 group.Batch.Delete(Family.Index, cursor.Key);
@@ -80,6 +83,7 @@ internal sealed class Receipts(CommitGroup group)
     public void Seal()
     {
         foreach (var ((stamp, row), value) in _added) group.Batch.Put(Family.Index, KeyOf(stamp, row), value);
+        _increments?.Seal();
     }
 
     /// <summary>The origins that have stored receipts.</summary>
@@ -87,7 +91,7 @@ internal sealed class Receipts(CommitGroup group)
     {
         var origins = new List<NodeName>();
         using var cursor = group.State.Store.Cursor(Family.Index);
-        for (cursor.Seek(Prefix); cursor.Valid; cursor.Seek(StoreKeys.After(StartOf(origins[^1]).Written)))
+        for (cursor.Seek(Prefix); IsAtReceipt(cursor); cursor.Seek(StoreKeys.After(StartOf(origins[^1]).Written)))
             origins.Add(group.State.Origins.Name(BinaryPrimitives.ReadInt32BigEndian(cursor.Key[Prefix.Length..])));
         return origins;
     }
@@ -112,6 +116,8 @@ internal sealed class Receipts(CommitGroup group)
         if (!cursor.Valid || !cursor.Key.StartsWith(start)) return 0;
         return BinaryPrimitives.ReadDoubleBigEndian(cursor.Key[start.Length..]);
     }
+
+    private static bool IsAtReceipt(IStoreCursor cursor) => cursor.Valid && !cursor.Key.StartsWith(IncrementHistory.Prefix);
 
     private bool IsStored(Stamp stamp, PendingRow row) => group.State.Store.TryGet(Family.Index, KeyOf(stamp, AddressOf(row)), group.Scratch.Value.Clear());
 

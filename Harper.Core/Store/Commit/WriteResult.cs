@@ -40,7 +40,7 @@ internal readonly record struct WriteResult(CommitResult.Written? Written, Opera
         _ when rejected is { State: { } state, Reason: not CommitRejection.Overloaded } =>
             new OperationError(ErrorOf(rejected with { State = null }).Status, rejected.Message) { Sql = (state, null), Violation = rejected.Violation },
         CommitRejection.KeyTaken or CommitRejection.StaleLoan => Replan(rejected.Message),
-        CommitRejection.Overloaded => Later(503, rejected.Message, 1, rejected.Case),
+        CommitRejection.Overloaded => Later(503, rejected.Message, 1, rejected.Case, rejected.State),
         CommitRejection.Stopping => Later(503, rejected.Message, 5, rejected.Case),
         CommitRejection.NoRoom => Later(507, rejected.Message, 10, rejected.Case),
         CommitRejection.Late => new OperationError(408, rejected.Message),
@@ -58,8 +58,8 @@ internal readonly record struct WriteResult(CommitResult.Written? Written, Opera
 
     public CommitResult.Written OrThrow() => Error is null ? Written! : throw Error;
 
-    private static OperationError Later(int status, string reason, int seconds, WriteCase? outcome) =>
-        new(status, reason) { RetryAfterSeconds = seconds, Case = outcome ?? WriteCase.Unavailable };
+    private static OperationError Later(int status, string reason, int seconds, WriteCase? outcome, string? state = null) =>
+        new(status, reason) { RetryAfterSeconds = seconds, Case = outcome ?? WriteCase.Unavailable, Sql = state is null ? null : (state, null) };
 }
 
 internal enum ReplanCause : byte

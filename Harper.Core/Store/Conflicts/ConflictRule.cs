@@ -53,7 +53,9 @@ internal static class ConflictRule
     private static ImmutableArray<string> Differing(TableDefinition table, IEnumerable<string> names, EncodedRecord lost, EncodedRecord won)
     {
         var (theirs, ours) = (new RowOverlay(lost), new RowOverlay(won));
-        return [.. names.Where(name => IsWritten(table, name) && !AreEqual(theirs.Get(name).Span, ours.Get(name).Span))];
+        return [.. names.Where(name => IsChosen(name) && !AreEqual(theirs.Get(name).Span, ours.Get(name).Span))];
+
+        bool IsChosen(string name) => IsWritten(table, name) && table.Declaration?.Find(name)?.Generated is null;
     }
 
     /// <summary>Whether a client chooses the attribute's value.</summary>

@@ -17,17 +17,17 @@ internal sealed class ConflictWatch
     /// <summary>For each origin of which changes beyond the vector are here: the head of the log when the first of them came.</summary>
     private readonly Dictionary<NodeName, double> _aheadSince = [];
 
-    /// <summary>The newest write of this node that a peer gave back. What the node knew when it made such a write is lost (rule 16).</summary>
-    private double _givenBackTo;
-
     /// <summary>For each routed table: the newest change that came within a row. A later write here may have known every change up to it.</summary>
     private readonly Dictionary<int, double> _lentTo = [];
+
+    /// <summary>The newest write of this node that a peer gave back. What the node knew when it made such a write is lost (rule 16).</summary>
+    public double GivenBackTo { get; private set; }
 
     public void OnLent(int table, Row row) => _lentTo[table] = Math.Max(_lentTo.GetValueOrDefault(table), row.Latest.Version);
 
     public void OnAheadOfVector(NodeName origin, double head) => _aheadSince[origin] = head;
 
-    public void OnGivenBack(double version) => _givenBackTo = Math.Max(_givenBackTo, version);
+    public void OnGivenBack(double version) => GivenBackTo = Math.Max(GivenBackTo, version);
 
     /// <summary>Looks at a change that was merged into a row with a later write, before the positions move.</summary>
     /// <returns>Whether a third node may need the change, to find that it has won against it.</returns>
@@ -38,7 +38,7 @@ internal sealed class ConflictWatch
         if (before.Has(stamp) || row.Table.Rules.MergedAt(group, before, stamp.Version) != default) return false;
         if (_lentTo.Count > 0 && stamp.Version <= _lentTo.GetValueOrDefault(table.Id)) return WasWonElsewhere(before, stamp, self);
         var unknownUpTo = stamp.Version > group.Positions.Seen.GetValueOrDefault(stamp.Origin) ? double.MaxValue : _aheadSince.GetValueOrDefault(stamp.Origin);
-        var loss = ConflictRule.Of(table, before, change, stamp, own => own.Origin == self && own.Version > _givenBackTo && own.Version <= unknownUpTo);
+        var loss = ConflictRule.Of(table, before, change, stamp, own => own.Origin == self && own.Version > GivenBackTo && own.Version <= unknownUpTo);
         if (loss is null || (change.Kind == ChangeKind.Delete && DeviceEdit.IsVoid(row.Current ?? before))) return WasWonElsewhere(before, stamp, self);
 
         var after = row.Current ?? before;
@@ -92,7 +92,13 @@ internal sealed class ConflictWatch
         if (value.Values.Length > Conflict.MaxValueBytes) return null;
         var shown = new RecordBuilder(shapes);
         for (var reader = new RecordReader(value); reader.MoveNext();)
-            if (reader.Name is not (Placement.Attribute or DeviceEdit.Attribute) && !PartialRow.IsElsewhere(reader.Value)) shown.Set(reader.Name, reader.Value);
+        {
+            if (reader.Name is Placement.Attribute or DeviceEdit.Attribute || PartialRow.IsElsewhere(reader.Value)) continue;
+
+            // A restored increment is a new one, outside its former run.
+            shown.Set(reader.Name, RunningTotal.IncrementIn(reader.Value) is { } lost ? (lost with { Total = null }).Encode() : reader.Value);
+        }
+
         return shown.Build();
     }
 }

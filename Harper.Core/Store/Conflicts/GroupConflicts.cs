@@ -2,20 +2,22 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Transactions;
 
 namespace Harper.Core.Conflicts;
 
 /// <summary>The conflicts that one group notes or forgets. They are stored in the batch of the changes that lost.</summary>
 internal sealed class GroupConflicts(CommitGroup group)
 {
-    private readonly List<(int Table, Guid Id, byte[] Stored)> _noted = [];
+    private readonly List<(int Table, Guid Id, byte[] Stored, bool IsRow)> _noted = [];
     private readonly List<Guid> _forgotten = [];
     private readonly List<(int Table, RecordKey Key, Stamp Delete, Stamp Put)> _withdrawn = [];
     private long _bytes, _onlyCounted;
 
     public void Add(int table, Conflict conflict)
     {
-        if (_noted.Count >= KeptConflicts.MaxCount || _bytes >= KeptConflicts.MaxBytes)
+        var isRow = conflict is { Lost.Kind: ChangeKind.Put, Won.Kind: ChangeKind.Put } && group.State.ById[table].Definition.HasLocalConstraints;
+        if (!isRow && (_noted.Count >= KeptConflicts.MaxCount || _bytes >= KeptConflicts.MaxBytes))
         {
             _onlyCounted++;
             group.OnUndo(() => _onlyCounted--);
@@ -23,7 +25,7 @@ internal sealed class GroupConflicts(CommitGroup group)
         }
 
         var stored = ConflictCodec.Write(conflict);
-        _noted.Add((table, conflict.Id, stored));
+        _noted.Add((table, conflict.Id, stored, isRow));
         _bytes += stored.Length;
         group.OnUndo(() =>
         {
@@ -50,8 +52,9 @@ internal sealed class GroupConflicts(CommitGroup group)
         var state = group.State;
         var kept = state.KeptConflicts ??= new KeptConflicts(state.Store);
         state.Conflicts += _onlyCounted;
-        foreach (var (table, id, stored) in _noted)
-            if (!state.ById[table].IsDropped && kept.Add(group.Batch, table, id, stored)) state.Conflicts++;
+        if (_forgotten.Count > 0 || _noted.Exists(noted => noted.IsRow)) state.OverwrittenRowsRevision++;
+        foreach (var (table, id, stored, isRow) in _noted)
+            if (!state.ById[table].IsDropped && kept.Add(group.Batch, table, id, stored, isRow)) state.Conflicts++;
         foreach (var id in _forgotten) kept.Remove(group.Batch, id);
         foreach (var ofTable in _withdrawn.GroupBy(each => each.Table))
         {

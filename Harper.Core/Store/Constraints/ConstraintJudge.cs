@@ -51,7 +51,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
         if (column.Sequence is { } sequence)
             return StoredValues.Fitted(column.Type, SequenceCounter.Encode(new BigInteger(rows.Next(sequence)))) ?? throw Breaches.Unfit(column);
         return column.Default is not { } text ? StoredValues.Null
-            : rows.Defaults.Compute(table, text, column.Type, EncodedRecord.Empty, table.Placement.IsByCluster ? rows.Next : null);
+            : rows.Defaults.Compute(table, text, column.Type, EncodedRecord.Empty, table.Placement.HasConstraints ? rows.Next : null);
     }
 
     /// <summary>A patch with the generated values that the row has after it.</summary>
@@ -104,7 +104,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
     public KeyedRow? Owner(TableDefinition table, UniqueKey key, ReadOnlyMemory<byte>[] values, RecordKey? own)
     {
         foreach (var row in rows.Find(table, key.Lookup, values, except: own))
-            if (key.Covers(row.Record, rows.Expressions)) return row;
+            if (key.CoversStored(row.Record, rows.Expressions)) return row;
         return null;
     }
 
@@ -154,7 +154,9 @@ internal sealed class ConstraintJudge(RowSpace rows)
         {
             if (change.MovedFrom is null && key.Index.Where is null && key.Lookup.IsUnchanged(change.Before, change.After)) continue;
             if (key.IsOfRows || key.ValuesOf(change.After, rows.Expressions) is not { } written) continue;
-            if (change.MovedFrom is null && AreSame(key.Lookup, key.ValuesOf(change.Before, rows.Expressions), written)) continue;
+            if (change.MovedFrom is null && key.StoredIdentityOf(change.Before, rows.Expressions) is { } held
+                && held == key.Lookup.IdentityOf(written))
+                continue;
             if (!isDue(change.Table, key.Index.Name, key.Index.Deferral)) continue;
             if ((isLatest ? written : key.ValuesOf(rows.Read(change.Table, change.Key), rows.Expressions)) is not { } values) continue;
             if (Owner(change.Table, key, values, change.Key) is { } owner) throw Taken(change.Table, key.Index, values, owner.Key);

@@ -25,6 +25,9 @@ internal sealed class EvaluationBudget(double seconds)
     /// <summary>The writer evaluates all values without a pause, so their allowances must not add up to minutes.</summary>
     public bool IsSingleCommit { get; init; }
 
+    /// <summary>Only counted work can exceed it, and no time limit applies, so a value has the same outcome on every node.</summary>
+    public bool IgnoresTime { get; private init; }
+
     /// <summary>Includes the time of ordinary values.</summary>
     public double CpuSeconds { get; private set; }
 
@@ -32,6 +35,9 @@ internal sealed class EvaluationBudget(double seconds)
 
     /// <summary>Only measures, for work that is split into slices.</summary>
     public static EvaluationBudget Unlimited() => new(double.PositiveInfinity);
+
+    /// <summary>For one generated value, which each node computes by itself after a merge (ADR 68).</summary>
+    public static EvaluationBudget OfMerge() => new(RoutinePrecheck.WriterSeconds) { IgnoresTime = true };
 
     /// <returns>False while earlier values have overdrawn the budget.</returns>
     public bool TryBeginValue(int rowBytes)
@@ -49,7 +55,7 @@ internal sealed class EvaluationBudget(double seconds)
 
     public void AddCpu(TimeSpan time)
     {
-        _cpuExcess += time.TotalSeconds;
+        if (!IgnoresTime) _cpuExcess += time.TotalSeconds;
         CpuSeconds += time.TotalSeconds;
     }
 

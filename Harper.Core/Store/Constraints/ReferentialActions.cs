@@ -1,5 +1,6 @@
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Values;
@@ -25,6 +26,7 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
     {
         var action = reference.ActionOn(parent);
         if (action == ReferentialAction.Restrict || judge.LeftBy(parent, reference) is not { } left) yield break;
+        if (HasDuplicate(reference, parent, left)) yield break;
         var isDelete = action == ReferentialAction.Cascade && parent.After is null;
         var shared = CascadedValues.SharedColumns(reference, parent);
         EncodedRecord? assigned = null;
@@ -47,7 +49,7 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
         var action = reference.ActionOn(parent);
         if (action is not (ReferentialAction.Restrict or ReferentialAction.SetDefault) || judge.LeftBy(parent, reference) is not { } left) return;
         if (action == ReferentialAction.SetDefault) judge.RefuseOrphans(reference, left);
-        else judge.RefuseChildren(reference, left, judge.ChildrenOf(reference, left));
+        else if (!HasDuplicate(reference, parent, left)) judge.RefuseChildren(reference, left, judge.ChildrenOf(reference, left));
     }
 
     /// <summary>Takes the actions within the leader's writer, for a transaction that has no SQL session.</summary>
@@ -60,7 +62,8 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
             foreach (var reference in Due(parents[0].Table, parents))
             {
                 var first = changes.Count;
-                var children = parents.SelectMany(parent => ChildrenOf(reference, parent, cascaded)).Take(rows.MostWrites + 1).ToList();
+                var children = parents.SelectMany(parent => ChildrenOf(reference, parent, cascaded))
+                    .DistinctBy(one => one.Child.Key).Take(rows.MostWrites + 1).ToList();
                 if (first + children.Count > rows.MostWrites)
                 {
                     throw new OperationError(413, $"The action of the foreign key \"{reference.Key.Name}\" would write more rows than a transaction may: "
@@ -85,6 +88,20 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
     /// <summary>Deletes come first, because an update may take over the key of a deleted row.</summary>
     private static IEnumerable<RowChange[]> Groups(List<RowChange> changes) => changes.Where(change => change.After is null).Chunk(1)
         .Concat(changes.Where(change => change is { Before: not null, After: not null }).GroupBy(change => change.Table.Name, (_, rows) => rows.ToArray()));
+
+    /// <summary>
+    /// Whether a merge has given another parent the same key, which then keeps the children. A row that has only taken the key over
+    /// within this transaction does not count.
+    /// </summary>
+    private bool HasDuplicate(Reference reference, RowChange parent, ReadOnlyMemory<byte>[] values)
+    {
+        var (rows, table, own) = (judge.Rows, reference.Parent, parent.MovedFrom ?? parent.Key);
+        if (!table.HasLocalConstraints || reference.Key.ParentColumns.Contains(table.PrimaryKey)) return false;
+        return rows.Find(table, reference.InParent, values, except: own).Any(other => HadKey(other.Key)) && HadKey(own);
+
+        bool HadKey(RecordKey key) =>
+            rows.Committed(table, key) is { } row && reference.InParent.IdentityOf(row, rows.Expressions) == reference.InParent.IdentityOf(values);
+    }
 
     /// <summary>The columns of a child that an action assigns.</summary>
     private EncodedRecord NewValues(Reference reference, RowChange parent)

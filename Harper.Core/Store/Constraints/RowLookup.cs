@@ -43,6 +43,9 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
 
     public static bool IsOfDigests(DeclaredIndex index) => index.Recipe.StartsWith(DigestRecipe, StringComparison.Ordinal);
 
+    /// <summary>Whether an expression has failed for its values: with a data exception, or with one that a function has raised.</summary>
+    public static bool IsOfValue(Operations.OperationError error) => error.Sql is { State: ['2', '2', ..] or ['P', '0', ..] };
+
     /// <summary>The unique indexes and foreign keys for which no index of stored values serves, such as one on <c>lower(email)</c>.</summary>
     public static IEnumerable<RowLookup> NeedingDigests(TableDeclaration? table) =>
         table is null ? [] : table.Indexes.Where(index => index.Role != IndexRole.Plain).Select(index => new RowLookup(table, index.Parts))
@@ -103,14 +106,14 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
         return new RecordKey(identity.WrittenMemory);
     }
 
-    /// <summary>Null: an expression fails for the row. No such row is stored, unless the index is partial and leaves it out.</summary>
+    /// <summary>Null: an expression fails for the row. Only a merge stores such a row, unless a partial index leaves it out.</summary>
     public RecordKey? IdentityOf(in EncodedRecord row, IExpressions expressions)
     {
         try
         {
             return IdentityOf(ValuesOf(row, expressions));
         }
-        catch (Operations.OperationError error) when (error.Sql is { State: ['2', '2', ..] })
+        catch (Operations.OperationError error) when (IsOfValue(error))
         {
             return null;
         }

@@ -53,6 +53,9 @@ internal abstract class RowSpace
     /// <summary>Null: there is no such row now.</summary>
     public abstract EncodedRecord? Read(TableDefinition table, RecordKey key);
 
+    /// <summary>The committed row, without the transaction's own writes.</summary>
+    public abstract EncodedRecord? Committed(TableDefinition table, RecordKey key);
+
     /// <summary>False: this node has only some of its rows, so only the leader can say that one is missing.</summary>
     public virtual bool HasAll(TableDefinition table) => true;
 

@@ -23,8 +23,10 @@ internal readonly record struct SequenceCounter(long Last, bool IsGiven)
         : new(WholeIn(record, LastName), new ValueReader(StoredValues.In(record, GivenName).Span).ReadBoolean());
 
     /// <summary>The counter as a node has it.</summary>
-    public static SequenceCounter In(IReadView view, SequenceDeclaration sequence) => Of(
-        sequence, view.Catalog.FindStored(HiddenTables.Sequences) is { } table && view.TryRead(table, KeyOf(sequence), out var row) ? row.Record : null);
+    public static SequenceCounter In(IReadView view, SequenceDeclaration sequence) => Of(sequence, RowIn(view, sequence));
+
+    public static EncodedRecord? RowIn(IReadView view, SequenceDeclaration sequence) =>
+        view.Catalog.FindStored(HiddenTables.Sequences) is { } table && view.TryRead(table, KeyOf(sequence), out var row) ? row.Record : null;
 
     public static byte[] Encode(BigInteger whole)
     {
@@ -85,7 +87,7 @@ internal readonly record struct SequenceCounter(long Last, bool IsGiven)
     public WriteCondition ToCondition(SequenceDeclaration sequence) =>
         WriteCondition.AsRead(RecordTag.Of(ToRecord(sequence, new ShapeCache(1)), [LastName, GivenName]), [LastName, GivenName]);
 
-    private static long WholeIn(in EncodedRecord record, string name)
+    public static long WholeIn(in EncodedRecord record, string name)
     {
         var reader = new ValueReader(StoredValues.In(record, name).Span);
         return reader.Kind == ValueKind.BigInteger ? (long)reader.ReadBigInteger() : (long)reader.ReadNumber();

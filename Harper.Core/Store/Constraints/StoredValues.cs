@@ -25,6 +25,9 @@ internal static class StoredValues
     public static bool? Holds(this IExpressions expressions, TableDeclaration table, DeclaredExpression condition, in EncodedRecord row) =>
         expressions.Compute(table, condition.Text, Truth, row) is var truth && IsNull(truth) ? null : new ValueReader(truth.Span).ReadBoolean();
 
+    /// <summary>Compares the stored bytes, so equal values in different forms differ. All forms of null are the same.</summary>
+    public static bool AreSame(ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => one.Span.SequenceEqual(other.Span) || (IsNull(one) && IsNull(other));
+
     public static bool AreEqual(ColumnType type, ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) =>
         Append(new ByteBuilder(32), type, one).Written.SequenceEqual(Append(new ByteBuilder(32), type, other).Written);
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Harper.Core.Keys;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -23,6 +24,23 @@ internal sealed class UniqueKey(TableDeclaration table, IndexDeclaration index)
     }
 
     public bool Covers(in EncodedRecord row, IExpressions expressions) => index.Where is null || expressions.Holds(table, index.Where, row) == true;
+
+    /// <summary>A merge can give a stored row values for which an expression fails. Such a row has no key.</summary>
+    public bool CoversStored(EncodedRecord? row, IExpressions expressions)
+    {
+        try
+        {
+            return row is { } record && Covers(record, expressions);
+        }
+        catch (Operations.OperationError error) when (RowLookup.IsOfValue(error))
+        {
+            return false;
+        }
+    }
+
+    /// <inheritdoc cref="CoversStored"/>
+    public RecordKey? StoredIdentityOf(EncodedRecord? row, IExpressions expressions) =>
+        CoversStored(row, expressions) ? Lookup.IdentityOf(row!.Value, expressions) : null;
 }
 
 /// <summary>A foreign key with both its tables.</summary>

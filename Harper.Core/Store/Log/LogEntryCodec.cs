@@ -14,7 +14,7 @@ namespace Harper.Core.TransactionLog;
 /// <code>
 /// format, origin, version, previous, user, count, then per change:
 /// kind and flags, table, key length, key, [why it is held, [recipients], [note]], [expires at], [operation],
-/// and unless it is a delete or a bare stub: shape, value length, values
+/// and unless it is a delete or a bare stub: shape, value length, values, [row images]
 /// at the end the marks of expiry: one for all changes, or one for each; version 0.1.0 wrote none
 /// </code>
 /// </summary>
@@ -28,6 +28,9 @@ internal static class LogEntryCodec
 
     /// <summary>A bit of the same byte. Only a database with a filter on rows has it.</summary>
     private const byte HasNote = 0x40;
+
+    /// <summary>A bit of the same byte. Only a database with a publication has it.</summary>
+    private const byte HasImages = 0x20;
 
     public static void Write(LogEntryWriter entry, LoggedTransaction transaction, Func<TableName, LogTable> table, OriginTable origins)
     {
@@ -85,11 +88,16 @@ internal static class LogEntryCodec
         var to = entry.Open;
         var change = logged.Change;
         var hasValue = logged.IsPassedOn || (!logged.IsStub && change.Kind != ChangeKind.Delete);
-        var isHeld = logged.Held != HeldKind.None || logged.StoresRecipients || logged.Note is not null;
+        var isHeld = logged.Held != HeldKind.None || logged.StoresRecipients || logged.Note is not null || logged.Images is not null;
         to.Byte((byte)((byte)change.Kind | (logged.IsStub ? Stub : 0) | (change.ExpiresAt is null ? 0 : Expires)
             | (change.Operation == OriginatingOperation.None ? 0 : HasOperation) | (hasValue ? HasValue : 0) | (isHeld ? IsHeld : 0)));
         to.Number(table.Id).Number(change.Key.Length).Bytes(change.Key.Span);
-        if (isHeld) to.Byte((byte)((byte)logged.Held | (logged.StoresRecipients ? HasRecipients : 0) | (logged.Note is null ? 0 : HasNote)));
+        if (isHeld)
+        {
+            var parts = (logged.StoresRecipients ? HasRecipients : 0) | (logged.Note is null ? 0 : HasNote) | (logged.Images is null ? 0 : HasImages);
+            to.Byte((byte)((byte)logged.Held | parts));
+        }
+
         if (logged.StoresRecipients)
         {
             to.Number(logged.Recipients.Length);
@@ -106,6 +114,8 @@ internal static class LogEntryCodec
             entry.Bytes(change.Value.Values.Span);
         }
         else entry.Passed();
+
+        if (isHeld && logged.Images is { } images) RowImageCodec.Write(entry, images, hasValue ? change.Value : EncodedRecord.Empty, table.Shapes);
     }
 
     private static LoggedChange ReadChange(
@@ -128,10 +138,11 @@ internal static class LogEntryCodec
             value = new EncodedRecord(shape, Memory(entry, ref parser));
         }
 
-        var kind = (HeldKind)(held & ~(HasRecipients | HasNote));
+        var kind = (HeldKind)(held & ~(HasRecipients | HasNote | HasImages));
         return new LoggedChange(new Change(last.Name, key, (ChangeKind)(flags & KindMask), value, expires, operation), (flags & Stub) != 0, kind)
         {
             Note = note,
+            Images = (held & HasImages) != 0 ? RowImageCodec.Read(entry, ref parser, value, last.Shapes) : null,
             Recipients = recipients,
             StoresRecipients = !recipients.IsDefault,
             IsPassedOn = (flags & (Stub | HasValue)) == (Stub | HasValue),
@@ -145,7 +156,7 @@ internal static class LogEntryCodec
         return nodes.MoveToImmutable();
     }
 
-    private static ReadOnlyMemory<byte> Memory(ReadOnlyMemory<byte> entry, ref ByteParser parser)
+    internal static ReadOnlyMemory<byte> Memory(ReadOnlyMemory<byte> entry, ref ByteParser parser)
     {
         var length = (int)parser.Number();
         var start = parser.Position;

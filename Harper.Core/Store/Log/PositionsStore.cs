@@ -29,6 +29,8 @@ internal static class PositionsStore
         if (before?.Since != after.Since) Put(batch, MetaKind.Since, key, value, to => to.Double(after.Since ?? 0));
         if ((before?.SettledTo ?? 0) != after.SettledTo) Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo));
         if ((before?.TrimmedTo ?? 0) != after.TrimmedTo) Put(batch, MetaKind.TrimmedTo, key, value, to => to.Double(after.TrimmedTo));
+        if (before?.DecodingFloor != after.DecodingFloor)
+            Put(batch, MetaKind.DecodingFloor, key, value, to => to.Double(after.DecodingFloor?.Position ?? 0).Double(after.DecodingFloor?.Version ?? 0));
         if (before?.Run != after.Run) Put(batch, MetaKind.Run, key, value, to => to.Bytes(after.Run is { } run ? ReplicaRun.Write(run) : []));
         if ((before?.EarlierRuns ?? []) != after.EarlierRuns)
             Put(batch, MetaKind.EarlierRuns, key, value, to => to.Bytes(ReplicaRun.Write(after.EarlierRuns.AsSpan())));
@@ -58,8 +60,8 @@ internal static class PositionsStore
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
         if (!ReferenceEquals(before?.Missing, after.Missing)) WriteMissing(batch, after.Missing, key, value);
-        if ((before?.MayHaveLostRows ?? false) == after.MayHaveLostRows) return;
-        if (after.MayHaveLostRows) Put(batch, MetaKind.MayHaveLostRows, key, value, static to => to.Byte(1));
+        if ((before?.LostUpTo ?? 0) == after.LostUpTo) return;
+        if (after.MayHaveLostRows) Put(batch, MetaKind.MayHaveLostRows, key, value, to => to.Double(after.LostUpTo));
         else batch.Delete(Family.Meta, [(byte)MetaKind.MayHaveLostRows]);
     }
 
@@ -84,6 +86,7 @@ internal static class PositionsStore
             MetaKind.Since => positions with { Since = parser.Double() is > 0 and var since ? since : null },
             MetaKind.SettledTo => positions with { SettledTo = parser.Double() },
             MetaKind.TrimmedTo => positions with { TrimmedTo = parser.Double() },
+            MetaKind.DecodingFloor => positions with { DecodingFloor = new(parser.Double(), parser.Double()) },
             MetaKind.Settled => positions with { Settled = positions.Settled.SetItem(origins.Name(origin), new(parser.Double(), parser.Double(), parser.Double())) },
             MetaKind.Through => positions with { Through = positions.Through.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Floor => positions with { Floor = positions.Floor.SetItem(origins.Name(origin), parser.Double()) },
@@ -110,7 +113,7 @@ internal static class PositionsStore
             MetaKind.LeftOut => positions with { LeftOut = positions.LeftOut.SetItem(origins.Name(origin), ReadNames(ref parser)) },
             MetaKind.ReceiptsFrom => positions with { ReceiptsFrom = ReadVector(ref parser) },
             MetaKind.MissingRows => positions with { Missing = ReadMissing(ref parser) },
-            MetaKind.MayHaveLostRows => positions with { MayHaveLostRows = true },
+            MetaKind.MayHaveLostRows => positions with { LostUpTo = parser.Double() },
             MetaKind.Copy => positions with { Copy = ReadCopy(ref parser) },
             MetaKind.Rest => positions with { Rest = new CopyRest(new NodeName(parser.Name()), parser.Double(), ReadVector(ref parser)) },
             _ => positions,

@@ -63,6 +63,7 @@ public static class DatabaseMending
         var prefix = StoreKeys.Table(table.Id);
         using var batch = state.Store.CreateBatch();
         batch.DeleteRange(Family.Index, prefix, StoreKeys.After(prefix));
+        batch.Delete(Family.Index, Constraints.ViolationStore.ScanOf(table.Id));
         var index = new IndexWriting();
         table.Rows = 0;
         using var cursor = state.Store.Cursor(Family.Rows);

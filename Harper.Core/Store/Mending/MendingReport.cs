@@ -34,7 +34,7 @@ public sealed record MendingReport(DatabaseName Database, ImmutableArray<StoreDa
         foreach (var table in Tables.Where(table => table.Missing > 0 || !table.Keys.IsEmpty)) yield return Say(table);
         if (Nameless > 0) yield return string.Create(CultureInfo.InvariantCulture, $"Database '{Database}': {Nameless} rows belong to tables whose definition is lost");
         if (LosesNothing) yield return $"Database '{Database}': no row is lost";
-        else if (MayLack) yield return $"Database '{Database}': changes of rows that are there may be lost as well, where the damaged files held them";
+        else if (MayLack) yield return $"Database '{Database}': recovered rows may be outdated, if their latest changes were in the damaged files";
     }
 
     private string Say(MendedTable table)

@@ -131,7 +131,11 @@ public static class ReadViewContents
 public readonly record struct BlobPart(ReadOnlyMemory<byte> Content, long Length);
 
 /// <param name="Next">Where the next call continues; null: nothing is left.</param>
-public readonly record struct HeldStretch(ImmutableArray<HeldTransaction> Transactions, ReadOnlyMemory<byte>? Next);
+public readonly record struct HeldStretch(ImmutableArray<HeldTransaction> Transactions, ReadOnlyMemory<byte>? Next)
+{
+    /// <summary>The transactions that wait for their time in their origin's order. The stream brings them later, except to that origin.</summary>
+    internal IReadOnlyList<HeldTransaction>? Deferred { get; init; }
+}
 
 /// <summary>A range of index values in ordered-binary form.</summary>
 public readonly record struct IndexRange(

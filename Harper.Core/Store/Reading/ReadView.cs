@@ -104,6 +104,7 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes)
     {
         var found = ImmutableArray.CreateBuilder<HeldTransaction>();
+        List<HeldTransaction> deferred = [];
         var bytes = 0L;
         using var cursor = snapshot.Cursor(Family.Quarantine);
         cursor.Seek(after.Span);
@@ -113,10 +114,11 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
             var stored = QuarantineCodec.Read(cursor.Value);
             bytes += cursor.Value.Length;
             if (stored.Entry.ReleaseAt is null || stored.Copied || double.IsNaN(stored.Previous)) found.Add(new HeldTransaction(stored.Entry, stored.Copied));
-            if (bytes >= maxBytes) return new HeldStretch(found.DrainToImmutable(), cursor.Key.ToArray());
+            else deferred.Add(new HeldTransaction(stored.Entry, false));
+            if (bytes >= maxBytes) return new HeldStretch(found.DrainToImmutable(), cursor.Key.ToArray()) { Deferred = deferred };
         }
 
-        return new HeldStretch(found.DrainToImmutable(), null);
+        return new HeldStretch(found.DrainToImmutable(), null) { Deferred = deferred };
     }
 
     public IEnumerable<BlobPiece> ReadBlobs(Stamp stamp) => HeldBlobs.Read(snapshot, stamp, state.Origins);

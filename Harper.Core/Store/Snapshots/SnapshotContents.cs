@@ -31,7 +31,7 @@ internal static class SnapshotContents
     public const int DefinitionCopiesSpace = 0;
 
     /// <summary>Spaces whose keys continue with the ID of a table, and belong to its rows.</summary>
-    private static readonly int[] SharedSpaces = [KeptProperties.Owner, SumDates.Owner];
+    private static readonly int[] SharedSpaces = [KeptProperties.Owner, SumDates.Owner, Constraints.ViolationStore.Owner];
 
     /// <summary>Spaces that a receiver can lose. Without its journal, the bucket takes a new base backup.</summary>
     private static readonly int[] ExpendableSpaces = [DefinitionCopiesSpace, RowJournal.Owner];
@@ -51,7 +51,7 @@ internal static class SnapshotContents
         MetaKind.Format or MetaKind.Origin or MetaKind.LogBytes or MetaKind.Incarnation or MetaKind.Head => MetaScope.Database,
         MetaKind.Table or MetaKind.Shape or MetaKind.RowCount or MetaKind.Survey or MetaKind.FormerValues or MetaKind.IndexBuilds => MetaScope.Table,
         >= MetaKind.HasHistory and <= MetaKind.Settled => MetaScope.Node,
-        MetaKind.MissingRows or MetaKind.MayHaveLostRows => MetaScope.Node,
+        MetaKind.MissingRows or MetaKind.MayHaveLostRows or MetaKind.DecodingFloor or MetaKind.SequenceRanges => MetaScope.Node,
         >= MetaKind.RowFilter and <= MetaKind.Hub => MetaScope.Node,
         (>= MetaKind.Seeded and <= MetaKind.SeenRuns) or MetaKind.Disguised => MetaScope.Node,
         _ => MetaScope.Unknown,

@@ -46,7 +46,7 @@ internal static class ListedOperations
         var reached = operation switch
         {
             "cluster_status" or "get_status" or "set_status" or "clear_status" or "list_users" or "list_roles" => [],
-            "set_person_password" or "drop_person" => [],
+            "set_person_password" or "drop_person" or "get_constraint_violations" => [],
             "read_audit_log" or "read_transaction_log" or "get_conflicts" or "restore_conflict" or "table_digest" or "locate_records" =>
                 named.Where(each => each.Rights.Shown is not null),
             "clear_conflicts" or "delete_records_before" or "csv_url_load" or "import_from_s3" or "drop_table" or "drop_attribute" => named,
@@ -61,7 +61,7 @@ internal static class ListedOperations
     /// <summary>An operation that is not named here needs everything, so that a new one is closed until somebody has thought about it.</summary>
     private static (Grants Needed, bool IsWhole) NeededOnTable(string operation, OperationFields fields) => operation switch
     {
-        "read_audit_log" or "read_transaction_log" or "get_conflicts" or "restore_conflict" => (Grants.Read, false),
+        "read_audit_log" or "read_transaction_log" or "get_conflicts" or "restore_conflict" or "get_constraint_violations" => (Grants.Read, false),
         "residency_status" or "check_residency" => (Grants.None, false),
         "locate_records" => (Grants.Read, true),
         "table_digest" => (Grants.Read, true),

@@ -38,6 +38,9 @@ public sealed record RolePermission
 
     internal bool MayCreateTemporary { get; init; } = true;
 
+    /// <summary>Whether the role may create, read and drop replication slots.</summary>
+    internal bool MayReplicate { get; init; }
+
     /// <summary>The role as rules by row name it; null: it is no stored one.</summary>
     internal string? Id { get; init; }
 
@@ -50,7 +53,7 @@ public sealed record RolePermission
     public bool IsSameAs(RolePermission other) =>
         (SuperUser, ClusterUser, StructureUser) == (other.SuperUser, other.ClusterUser, other.StructureUser) && StructureDatabases.SetEquals(other.StructureDatabases)
         && (Operations is null ? other.Operations is null : other.Operations is { } listed && Operations.SetEquals(listed))
-        && MayCreateTemporary == other.MayCreateTemporary
+        && MayCreateTemporary == other.MayCreateTemporary && MayReplicate == other.MayReplicate
         && Id == other.Id && Rows.Count == other.Rows.Count && Rows.All(rule => TableRule.AreSame(rule.Value, other.Rows.GetValueOrDefault(rule.Key)))
         && Tables.Count == other.Tables.Count && Tables.All(table => other.Tables.TryGetValue(table.Key, out var same) && same.IsSameAs(table.Value));
 

@@ -17,6 +17,9 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
     private readonly List<string> _main = [];
     private readonly Dictionary<string, List<string>> _tables = new(StringComparer.Ordinal);
 
+    /// <summary>Called with a database, and a table or null, before it is reported as missing. Throws if this node cannot be sure of that.</summary>
+    internal Action<string, string?>? ConfirmAbsence { get; init; }
+
     /// <summary>What <see cref="Check"/> has found, for a reader who is shown only a message.</summary>
     internal IEnumerable<string> Causes => _main.Concat(_tables.SelectMany(table => table.Value.Select(problem => $"{table.Key}: {problem}")));
 
@@ -47,7 +50,7 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
         foreach (var database in permission.EnumerateObject())
         {
             if (RoleFlags.IsDatabase(database)) CheckDatabase(database);
-            else if (database.NameEquals(RoleFlags.TemporaryTables) && !IsFlag(database.Value))
+            else if (database.Name is RoleFlags.TemporaryTables or RoleFlags.Replication && !IsFlag(database.Value))
                 _main.Add($"Value for '{database.Name}' permission must be a boolean");
         }
     }
@@ -70,7 +73,10 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
         if (structure.ValueKind == JsonValueKind.Array)
         {
             foreach (var database in structure.EnumerateArray())
-                if (database.ValueKind != JsonValueKind.String || find(database.GetString()!) is null) _main.Add($"database '{database}' does not exist");
+            {
+                var isKnown = database.ValueKind == JsonValueKind.String && FindDatabase(database.GetString()!) is not null;
+                if (!isKnown) _main.Add($"database '{database}' does not exist");
+            }
         }
         else if (!IsFlag(structure)) _main.Add("Value for 'structure_user' permission must be a boolean or Array");
     }
@@ -93,7 +99,7 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
 
     private void CheckDatabase(JsonProperty database)
     {
-        if (find(database.Name) is not { } catalog)
+        if (FindDatabase(database.Name) is not { } catalog)
         {
             _main.Add($"database '{database.Name}' does not exist");
             return;
@@ -104,11 +110,25 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
             if (tables.ValueKind != JsonValueKind.Object) _main.Add($"Value for 'tables' of database '{database.Name}' must be an object");
             else
                 foreach (var table in tables.EnumerateObject())
-                    if (catalog.Tables.Values.FirstOrDefault(known => known.Name.Value == table.Name) is not { } definition)
+                    if (FindTable(catalog, database.Name, table.Name) is not { } definition)
                         _main.Add($"Table '{database.Name}.{table.Name}' does not exist");
                     else if (TablePermissionCheck.Problems(table.Value, catalog, definition, $"{database.Name}.{table.Name}") is { Count: > 0 } problems)
                         _tables[$"{database.Name}_{table.Name}"] = problems;
         }
+    }
+
+    private DatabaseCatalog? FindDatabase(string database)
+    {
+        var catalog = find(database);
+        if (catalog is null) ConfirmAbsence?.Invoke(database, null);
+        return catalog;
+    }
+
+    private TableDefinition? FindTable(DatabaseCatalog catalog, string database, string table)
+    {
+        var definition = catalog.Tables.Values.FirstOrDefault(known => known.Name.Value == table);
+        if (definition is null) ConfirmAbsence?.Invoke(database, table);
+        return definition;
     }
 
     private static bool IsFlag(JsonElement value) => value.ValueKind is JsonValueKind.True or JsonValueKind.False;

@@ -19,6 +19,7 @@ public static class RolePermissionReader
             ClusterUser = Flag(permission, RoleFlags.ClusterUser),
             StructureUser = Flag(permission, RoleFlags.StructureUser),
             StructureDatabases = Names(permission, RoleFlags.StructureUser)?.ToFrozenSet(StringComparer.Ordinal) ?? [],
+            MayReplicate = Flag(permission, RoleFlags.Replication),
             MayCreateTemporary = !permission.TryGetProperty(RoleFlags.TemporaryTables, out var temporary)
                 || temporary.ValueKind is JsonValueKind.True or JsonValueKind.Object,
             Operations = permission.TryGetProperty(RoleFlags.Operations, out _)
@@ -75,10 +76,11 @@ public static class RoleFlags
     public const string StructureUser = "structure_user";
     public const string Operations = "operations";
     internal const string TemporaryTables = "temporary_tables";
+    internal const string Replication = "replication";
 
     public static readonly FrozenSet<string> Names = FrozenSet.ToFrozenSet([SuperUser, ClusterUser, StructureUser, Operations], StringComparer.Ordinal);
 
-    /// <summary>An existing database may be named like the flag for temporary tables.</summary>
+    /// <summary>An existing database may be named like one of the later flags.</summary>
     internal static bool IsDatabase(JsonProperty member) =>
-        member.NameEquals(TemporaryTables) ? member.Value.ValueKind == JsonValueKind.Object : !Names.Contains(member.Name);
+        member.Name is TemporaryTables or Replication ? member.Value.ValueKind == JsonValueKind.Object : !Names.Contains(member.Name);
 }

@@ -17,10 +17,18 @@ internal sealed record Exclusion(TableFeature Feature, string Title, TableKinds 
 /// <summary>The one list of what does not go together. Refusals take their words from it, and so does docs/reference/combinations.md.</summary>
 internal static class Exclusions
 {
+    private const string WithoutConstraints = "an eventually consistent table without local constraints";
+
     public static readonly ImmutableArray<Exclusion> All =
     [
         Refused(Spreading, "`replicateTo`, `residency` or `setResidency` for the table", Agreed,
             "Table '{table}' cannot both be spread and have consistency \"cluster\", because whichever node leads needs every record"),
+        Refused(Spreading, "`residency` or `set_residency` for the table", LocalConstraints,
+            "Table '{table}' cannot be sharded, because each node needs all rows to check its constraints: use a row filter instead"),
+        Refused(WishedReplicas, "`replicateTo` in a write", LocalConstraints,
+            "Each node needs all rows of '{table}' to check its constraints: leave 'replicateTo' out"),
+        Refused(LocalDelete, "`delete_records_before`", LocalConstraints,
+            "Rows of '{table}' cannot be deleted on this node alone, because that would bypass its constraints: use 'delete'"),
         Refused(StayingLocal, "`replicate: false`", Agreed, "Table '{table}' cannot both stay on this node and have consistency \"cluster\""),
         Refused(WishedReplicas, "`replicateTo` in a write", Agreed,
             "The records of '{table}' lie on every node, because the cluster agrees on them: leave 'replicateTo' out"),
@@ -41,6 +49,8 @@ internal static class Exclusions
             "A put replaces the record, so it cannot add to '{name}': send a patch, or put the number itself"),
         Refused(Renaming, "renaming an attribute", Spread,
             "The replicas of '{table}' compare their rows by the names of the attributes, so none can be renamed: add another, and copy the values"),
+        Refused(Publication, "publications for logical replication", Spread,
+            "Table '{table}' is sharded or geo-pinned, so no node has all of its changes: publish a list of tables without it, or copy it to a new table"),
         Refused(LargeFile, "files of more than 8 MiB", Spread,
             "Files of '{table}' may have 8 MiB, because they move with their spread record: keep larger ones in an ordinary table"),
         Refused(LargeFile, "files of more than 8 MiB", Agreed,
@@ -78,11 +88,11 @@ internal static class Exclusions
             "Attribute '{name}' can be unique only if the cluster agrees on its table: give '{table}' consistency: \"cluster\""),
         Refused(ReadLeases, "read leases", "an eventually consistent table",
             "Read leases need a strongly consistent table: give '{table}' consistency \"cluster\", or leave the option out"),
-        Refused(Rewriting, "DDL that rewrites the table", "an eventually consistent table",
+        Refused(Rewriting, "DDL that rewrites the table", WithoutConstraints,
             "The rows of '{table}' would have to be rewritten, while a node that is away may still write them: create another table and copy them"),
-        Refused(Locking, "`FOR UPDATE`, `LOCK TABLE` and `SERIALIZABLE`", "an eventually consistent table",
-            "{name} needs a table on which the cluster agrees, because other nodes write '{table}' without asking"),
-        Refused(DeclaringWithRows, "DDL and writes in one transaction", "an eventually consistent table",
+        Refused(Locking, "`FOR UPDATE`, `LOCK TABLE` and `SERIALIZABLE`", WithoutConstraints,
+            "{name} needs locks, which the eventually consistent table '{table}' lacks: give it consistency = cluster, or constraints = local"),
+        Refused(DeclaringWithRows, "DDL and writes in one transaction", WithoutConstraints,
             "One transaction cannot both change the schema and write the ordinary table '{table}': commit between the two"),
         Refused(EditingDeclared, "changing it by an operation or a schema file, other than to export it", "a table that SQL has declared",
             "Table '{table}' was declared by SQL, so change or drop it with ALTER TABLE or DROP TABLE on PostgreSQL's port"),
@@ -90,6 +100,8 @@ internal static class Exclusions
             "Database '{table}' cannot have a schema by SQL beside {name}, which runs an earlier version: upgrade that node"),
         Refused(SpreadingLocal, "`set_residency`", "a table that does not replicate",
             "Table '{table}' does not replicate, so its records cannot lie on other nodes"),
+        Refused(SpreadingPublished, "`set_residency`, `setResidency` and `replicateTo` in a write", "a table in a publication",
+            "Table '{table}' is published, so every node needs all of its rows: remove it from its publications before you shard it or use 'replicateTo'"),
         Refused(FilteredComparison, "comparing the two nodes", "a filter on rows",
             "'{table}' has a filter on rows between the two nodes, so they do not compare it: resync_database copies it anew"),
         Refused(EdgeOfEdge, "edges of its own", "an edge", "this node is an edge of {name} there, and so cannot have edges of its own"),
@@ -109,6 +121,7 @@ internal static class Exclusions
         Differs(BlockScan, "the column cache", Spread, "Only SQL has them, and only if the table is fully sharded"),
         Differs(ShortWay, "the fast path", Spread, "Requests take the usual way, because they may wait for other nodes"),
         Differs(ShortRestWrite, "the fast path for writes of REST", Agreed, "They take the usual way"),
+        Differs(ShortRestWrite, "the fast path for writes of REST", LocalConstraints, "They take the general path"),
         Differs(OverlappingCommits, "overlapping commits of one MQTT client", Spread, "In the whole database each waits for the one before it"),
         Differs(EarlyReads, "showing a peer's changes before the sync", Spread,
             "In the whole database they show after it, because a replica vouches for what it shows"),
@@ -142,6 +155,7 @@ internal static class Exclusions
         Spread => "a sharded table",
         Routed => "a fully sharded table",
         Strict => "a geo-pinned table",
+        LocalConstraints => "a table with local constraints",
         _ => "a strongly consistent table",
     };
 }

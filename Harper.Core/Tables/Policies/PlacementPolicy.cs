@@ -25,6 +25,7 @@ internal sealed class PlacementPolicy
     public static PlacementPolicy Of(TableKinds kinds) => ByKinds[(int)kinds];
 
     public static PlacementPolicy Of(TableDefinition table) => Of((table.IsAgreed ? TableKinds.Agreed : 0)
+        | (table.HasLocalConstraints ? TableKinds.LocalConstraints : 0)
         | (table.Residency is null ? 0 : TableKinds.Spread | (table.IsRouted ? TableKinds.Routed : 0) | (table.IsStrict ? TableKinds.Strict : 0)));
 
     /// <summary>The policy of a database, which lacks what any of its tables does.</summary>
@@ -47,7 +48,7 @@ internal sealed class PlacementPolicy
 
     private static PlacementPolicy[] Every()
     {
-        var all = new PlacementPolicy[(int)TableKinds.Agreed * 2];
+        var all = new PlacementPolicy[(int)TableKinds.LocalConstraints * 2];
         for (var i = 0; i < all.Length; i++) all[i] = new PlacementPolicy((TableKinds)i);
         return all;
     }

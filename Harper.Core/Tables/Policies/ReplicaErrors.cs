@@ -40,6 +40,12 @@ internal static class ReplicaErrors
 
     public static string Describe(DatabaseName database, ReplicationPositions positions)
     {
+        if (new ReplicaState(positions).AwaitsDeferredRows)
+        {
+            return $"Database '{database}' {Incomplete}, which has copied rows with timestamps ahead of its clock: try again, or use another node. "
+                + "Compare the clocks of the nodes. To serve without those rows until they are due, run accept_data_loss";
+        }
+
         var cause = positions.Missing?.Cause switch
         {
             MissingCause.Repair => "lost rows to damaged files and has not yet copied them from a complete replica",

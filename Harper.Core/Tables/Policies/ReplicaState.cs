@@ -58,6 +58,9 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
     /// <summary>The replica is new to its peers, and takes their earlier writes from their logs instead of a copy.</summary>
     public bool AwaitsBacklog => Positions is { Missing.Cause: MissingCause.Behind, Copy: null, Rest: null };
 
+    /// <summary>The replica's copy has ended, but some of the copied rows are ahead of its clock (rule 8).</summary>
+    public bool AwaitsDeferredRows => Positions is { Missing.Cause: MissingCause.AddedTables, Copy: null, SetBackAt: null };
+
     /// <summary>Raft commits do not count, because a single node has them too.</summary>
     public bool HasOnlyWritesOf(NodeName self) => Positions.Cursors.IsEmpty && Positions.Through.Keys.All(origin => origin == self || AgreedOrigin.Is(origin));
 
@@ -80,8 +83,9 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
     {
         if (table is not null && !IsFilledByCopy(table)) return false;
 
-        // A copy of the whole database also brings rows of the tables that stay readable.
-        if (table is not null && !missing.Tables.Allows(table.Name)) return use == ReplicaUse.TrustAbsence && Positions.Copy is { IsPartial: false };
+        // A copy of the whole database also brings rows of the tables that stay readable, and so does the log that follows it.
+        var mayGetRows = Positions.Copy is { IsPartial: false } || (AwaitsDeferredRows && Positions.Rest is not null);
+        if (table is not null && !missing.Tables.Allows(table.Name)) return use == ReplicaUse.TrustAbsence && mayGetRows;
         return use switch
         {
             ReplicaUse.Read => missing.Cause > MissingCause.Behind,

@@ -48,6 +48,17 @@ internal static class ReplicaTransitions
         return Mark(positions, MissingCause.Behind, missed.Count > 0 ? copy.Copied : notTaken);
     }
 
+    /// <summary>
+    /// Whether the source of a copy has nothing of the origins from which this joining node has begun to copy. It is then a newcomer too, although it may
+    /// not know that yet.
+    /// </summary>
+    public static bool IsFellowNewcomer(ReplicationPositions positions, NodeName self, ImmutableDictionary<NodeName, double> sourceVector)
+    {
+        if (positions.Missing?.Cause != MissingCause.Join || positions.Copy?.SourceIncarnation == Incarnations.OfOriginal) return false;
+        var origins = positions.Seen.Keys.Concat(positions.Copy?.Vector.Keys ?? []).Where(origin => origin != self).ToList();
+        return origins.Count > 0 && !origins.Exists(sourceVector.ContainsKey);
+    }
+
     /// <param name="tables">This node's tables.</param>
     public static ReplicationPositions OnCopyEnd(ReplicationPositions positions, CopyCursor copy, IEnumerable<TableDefinition> tables)
     {
@@ -70,6 +81,17 @@ internal static class ReplicaTransitions
         return left.IsNone ? WithAllRows(healed) : healed with { Missing = missing with { Tables = left } };
     }
 
+    /// <summary>The replica needs no further copy, but still lacks the tables of the copied rows that wait for its clock (rule 8).</summary>
+    public static ReplicationPositions OnRowsDeferred(ReplicationPositions positions, MissingRows lacked, IEnumerable<TableName> deferred)
+    {
+        var tables = TableFilter.Only(deferred.Where(lacked.Tables.Allows));
+        return tables.IsNone ? positions : positions with { Missing = new MissingRows(MissingCause.AddedTables, tables, lacked.Since) };
+    }
+
+    /// <param name="deferred">The tables of the copied rows that still wait.</param>
+    public static ReplicationPositions OnRowsReleased(ReplicationPositions positions, IEnumerable<TableName> deferred) =>
+        positions.Missing is { } missing && !deferred.Any(missing.Tables.Allows) ? WithAllRows(positions) : positions;
+
     /// <summary>Called when the replica may have applied the log that its source wrote during the copy.</summary>
     public static ReplicationPositions OnCaughtUp(ReplicationPositions positions) =>
         positions is { Missing.Cause: MissingCause.Behind, Copy: null, Rest: null } ? positions with { Missing = null } : positions;
@@ -90,14 +112,14 @@ internal static class ReplicaTransitions
         && (sources.Count == 0 || (!isLeaf && positions.Copy is null && sources.All(missing.Merged.Contains)));
 
     /// <summary>Makes the replica complete with the rows that it has.</summary>
-    public static ReplicationPositions Accept(ReplicationPositions positions, bool isByOperator)
+    public static ReplicationPositions Accept(ReplicationPositions positions, bool isByOperator, double now)
     {
         var lacksRows = positions is { Missing.Cause: MissingCause.Repair } or { Missing.Cause: MissingCause.Join, Copy: not null };
-        var mayHaveLost = !isByOperator && (positions.MayHaveLostRows || lacksRows);
+        var lostUpTo = lacksRows ? Math.Max(positions.LostUpTo, Math.Max(positions.Head, now)) : positions.LostUpTo;
 
         // After an operator's decision a peer may still return, and its copy must remove what was deleted meanwhile.
         if (!isByOperator && positions.Missing is { Merged.IsEmpty: false }) positions = SetBack.Healed(positions);
-        return positions with { Missing = null, MayHaveLostRows = mayHaveLost };
+        return positions with { Missing = null, LostUpTo = isByOperator ? 0 : lostUpTo };
     }
 
     /// <summary>The rows that were created during the copy may still be in the source's log.</summary>

@@ -58,4 +58,6 @@ internal enum TableFeature
     FarMember,
     QueuedWrite,
     QueuedWriteToClass,
+    Publication,
+    SpreadingPublished,
 }

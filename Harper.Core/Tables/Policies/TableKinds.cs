@@ -13,4 +13,7 @@ internal enum TableKinds
     /// <summary>Spread, and its places are borders.</summary>
     Strict = 4,
     Agreed = 8,
+
+    /// <summary>A plain table whose constraints need all rows on the writing node.</summary>
+    LocalConstraints = 16,
 }

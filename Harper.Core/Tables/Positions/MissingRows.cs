@@ -12,7 +12,7 @@ internal enum MissingCause : byte
     /// <summary>The replica has an older state of its tables, until it has caught up with its sources' logs.</summary>
     Behind = 1,
 
-    /// <summary>The replica is receiving tables that it did not have, or their rows under a new row filter.</summary>
+    /// <summary>The replica is receiving tables that it did not have, or their rows under a new row filter, or it defers copied rows of them.</summary>
     AddedTables = 2,
 
     /// <summary>The replica was restored from a backup. Its version vector is right, but old.</summary>

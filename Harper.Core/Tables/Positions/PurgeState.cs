@@ -21,16 +21,20 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// <summary>When the source re-created each table that other nodes may not have dropped. It lacks older rows that nobody has deleted.</summary>
     public ImmutableDictionary<TableName, double> RecreatedAt { get; init; } = [];
 
+    /// <inheritdoc cref="ReplicationPositions.LostUpTo"/>
+    public double LostUpTo { get; init; }
+
     public static PurgeState Of(ReplicationPositions positions, DatabaseCatalog catalog, NodeName self, NodeName peer)
     {
         var partial = catalog.Tables.Values.Where(table => table.IsThinned || table.WasDroppedAlone).Select(table => table.Name);
-        var complete = positions is { Since: null, MayHaveLostRows: false } ? TableFilter.AllBut(partial).Bounded : TableFilter.None;
+        var complete = positions.Since is null ? TableFilter.AllBut(partial).Bounded : TableFilter.None;
         var recreated = catalog.Tables.Values.Where(table => table is { Began: > 0, WasDropReplicated: false, Replicate: not false })
             .Where(table => table.Declaration is null && table.Allows(TableFeature.LocalDrop));
         var stages = catalog.Hidden.Count > TableFilter.MaxNames ? TableFilter.All : TableFilter.Only(catalog.Hidden.Keys);
         return new(positions.Settled.ToImmutableDictionary(origin => origin.Key, origin => origin.Value.Through), complete, stages)
         {
             RecreatedAt = recreated.ToImmutableDictionary(table => table.Name, table => table.Began),
+            LostUpTo = positions.LostUpTo,
             IsAcknowledged = HasAcknowledged(positions, peer),
             IsStale = positions.SetBackAt is not null || PeerMarks.MissesOwn(positions, self),
         };
@@ -60,22 +64,42 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
         && positions.Settled.Any(origin => IsBehind(positions, vector, origin.Key, origin.Value.Through));
 
     /// <summary>For each origin, the version up to which the receiver's rows may have missed a purged delete.</summary>
-    public IEnumerable<KeyValuePair<NodeName, double>> MissedBy(ReplicationPositions receiver, NodeName source)
+    public IEnumerable<KeyValuePair<NodeName, double>> MissedBy(ReplicationPositions receiver, NodeName source, Guid incarnation)
     {
-        var behind = PurgedTo.Where(origin => IsBehind(receiver, receiver.Through, origin.Key, origin.Value));
+        if (HasRecoveredSinceCopy(receiver, source, incarnation) || ShowsRollbackOf(receiver, source)) return PurgedTo;
+
+        // A new voter has acknowledged nothing, but may have rows from old Raft entries.
+        return AheadOf(receiver).Where(origin => AgreedOrigin.Is(origin.Key) && receiver.Through.ContainsKey(origin.Key));
+    }
+
+    /// <summary>Whether the receiver may have lost deletes that it had, and whose tombstones the source has purged.</summary>
+    public bool ShowsRollbackOf(ReplicationPositions receiver, NodeName source)
+    {
+        var behind = AheadOf(receiver);
 
         // A source that has inherited its purges has no acknowledgements. A receiver with older changes of such an origin was a member then.
         var wasMember = IsAcknowledged || receiver.Through.Keys.Any(origin => !AgreedOrigin.Is(origin) && PurgedTo.GetValueOrDefault(origin) > 0);
 
         // A write after the rollback hides the gap in the receiver's own versions.
         var isBehind = IsAcknowledged ? behind.Any() : behind.Any(origin => receiver.Through.ContainsKey(origin.Key));
-        if (wasMember && (isBehind || PeerMarks.HasLostOf(receiver, source))) return PurgedTo;
-
-        // A new voter has acknowledged nothing, but may have rows from old Raft entries.
-        return behind.Where(origin => AgreedOrigin.Is(origin.Key) && receiver.Through.ContainsKey(origin.Key));
+        return wasMember && (isBehind || PeerMarks.HasLostOf(receiver, source));
     }
 
+    /// <summary>The version from which on the source lacks only deleted rows of a table.</summary>
+    public double CompleteFrom(TableName table) => Math.Max(RecreatedAt.GetValueOrDefault(table), LostUpTo > 0 ? Math.BitIncrement(LostUpTo) : 0);
+
     public bool HasStage(TableName stage) => Stages.ByDefault || Stages.Tables.Contains(stage);
+
+    private IEnumerable<KeyValuePair<NodeName, double>> AheadOf(ReplicationPositions receiver) =>
+        PurgedTo.Where(origin => IsBehind(receiver, receiver.Through, origin.Key, origin.Value));
+
+    /// <summary>A copy from a source that had lost its own writes has raised the receiver's vector past the deletes among them.</summary>
+    private bool HasRecoveredSinceCopy(ReplicationPositions receiver, NodeName source, Guid incarnation)
+    {
+        var hasRecovered = !IsStale && receiver.PeerIncarnations.GetValueOrDefault(source, incarnation) != incarnation;
+        var copiedTo = receiver.CopiedAt.ContainsKey(source) ? receiver.Floor.GetValueOrDefault(source) : 0;
+        return hasRecovered && Math.Min(copiedTo, PurgedTo.GetValueOrDefault(source)) > receiver.Settled.GetValueOrDefault(source).Through;
+    }
 
     private static bool HasAcknowledged(ReplicationPositions positions, NodeName peer) =>
         positions.Confirmed.GetValueOrDefault(peer) >= positions.SettledTo;

@@ -25,6 +25,9 @@ internal sealed class ReceivedVersions
     /// <summary>When the dropped table was created or last emptied; 0: that is not known.</summary>
     public double Began => _stored.Began;
 
+    /// <summary>The version of the newest change that the node had received.</summary>
+    public double Newest => _stored.Vector.Values.Concat(_stored.Unordered.Values).DefaultIfEmpty().Max();
+
     public static ReceivedVersions Of(ImmutableDictionary<NodeName, double> vector) => new(new Stored(ByName(vector), [], [], Edge: null, Since: 0));
 
     public static ReceivedVersions Of(ReplicationPositions positions)
@@ -64,6 +67,8 @@ internal sealed class ReceivedVersions
             return version <= filtered.Parts.GetValueOrDefault(table.Value);
         return version <= _stored.Vector.GetValueOrDefault(origin) || (!isOrdered && version <= _stored.Unordered.GetValueOrDefault(origin));
     }
+
+    public double VersionOf(NodeName origin) => _stored.Vector.GetValueOrDefault(origin.Value);
 
     public ReceivedVersions OfTableFrom(double began) => new(_stored with { Began = began });
 

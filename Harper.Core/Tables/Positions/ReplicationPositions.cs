@@ -126,6 +126,19 @@ public sealed record ReplicationPositions
     /// <summary>What a copy of the rows brings: <see cref="Through"/>, less what waits in quarantine. COPY_START carries it (rule 21).</summary>
     public ImmutableDictionary<NodeName, double> CopyVector => HeldBack.IsEmpty ? Through : Through.SetItems(HeldBack);
 
+    /// <summary>Origin → the version of its oldest copied change that waits in the quarantine for its time. It is rebuilt at each start.</summary>
+    internal ImmutableDictionary<NodeName, double> DeferredCopies { get; init; } = [];
+
+    /// <summary>
+    /// What reads show, for the check of a session token. A copied change has no known predecessor, so <see cref="CopyVector"/> cannot leave it out.
+    /// </summary>
+    internal ImmutableDictionary<NodeName, double> VisibleVector => DeferredCopies.IsEmpty ? CopyVector : CopyVector.ToImmutableDictionary(
+        each => each.Key, each => DeferredCopies.TryGetValue(each.Key, out var oldest) ? Math.Min(each.Value, Math.BitDecrement(oldest)) : each.Value);
+
+    internal ReplicationPositions WithDeferredCopy(Records.Stamp stamp) => DeferredCopies.TryGetValue(stamp.Origin, out var oldest) && oldest <= stamp.Version
+        ? this
+        : this with { DeferredCopies = DeferredCopies.SetItem(stamp.Origin, stamp.Version) };
+
     /// <summary>Origin → version up to which this log may lack changes of the origin (rule 13).</summary>
     public ImmutableDictionary<NodeName, double> Floor { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
@@ -222,6 +235,9 @@ public sealed record ReplicationPositions
     /// <summary>On a node with a filter on rows: the last position that has left the log. The floor tells only versions, which may be far older.</summary>
     internal double TrimmedTo { get; init; }
 
+    /// <summary>Null if the database has never had a publication.</summary>
+    internal TransactionLog.DecodingFloor? DecodingFloor { get; init; }
+
     internal bool OwesRowsAfter(NodeName edge, double position) => RowsOwed.TryGetValue(edge, out var due) && double.IsFinite(due) && due > position;
 
     /// <summary>
@@ -256,6 +272,9 @@ public sealed record ReplicationPositions
     /// <summary>The database's clock when it was set back (<see cref="SetBack"/>). Null when it was not, or when a copy from a peer has ended since.</summary>
     public double? SetBackAt { get; init; }
 
+    /// <summary>While the database is set back: peer → the newest write of this node that it has. Not stored, because each handshake repeats it.</summary>
+    internal ImmutableDictionary<NodeName, double> OwnWritesAt { get; init; } = [];
+
     /// <summary>
     /// The database's clock when it came from a bucket, until it is in step with its peers. If their logs do not reach back that far, their copy removes what
     /// was deleted since, as in a database that was set back.
@@ -266,7 +285,10 @@ public sealed record ReplicationPositions
     internal MissingRows? Missing { get; init; }
 
     /// <summary>A repair found no complete replica to copy from, and no operator has acknowledged that yet.</summary>
-    internal bool MayHaveLostRows { get; init; }
+    internal bool MayHaveLostRows => LostUpTo > 0;
+
+    /// <summary>No row that such a repair has lost is newer than this version, so a newer row that is absent was deleted.</summary>
+    internal double LostUpTo { get; init; }
 
     public TableFilter CoveredOf(NodeName origin) => Covers.GetValueOrDefault(origin, TableFilter.All);
 

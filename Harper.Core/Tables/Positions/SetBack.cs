@@ -27,8 +27,9 @@ public static class SetBack
             HasHistory = positions.HasHistory,
             Since = positions.Since,
             Missing = positions.Missing is { } missing ? missing with { Merged = [] } : null,
-            MayHaveLostRows = positions.MayHaveLostRows,
+            LostUpTo = positions.LostUpTo,
             HeldBack = positions.HeldBack,
+            DeferredCopies = positions.DeferredCopies,
             Through = own > 0 ? ImmutableDictionary<NodeName, double>.Empty.Add(self, own) : ImmutableDictionary<NodeName, double>.Empty,
             Floor = own > 0 ? floor.SetItem(self, own) : floor,
             Seen = seen,
@@ -59,13 +60,42 @@ public static class SetBack
         SetBackAt = null, PeerIncarnations = positions.PeerIncarnations.RemoveRange(positions.PeerIncarnations.Where(peer => peer.Value == Incarnations.Void).Select(peer => peer.Key)),
     };
 
+    /// <summary>After the copy that has healed a database, requires one from each peer that has lost writes which that copy lacked (rule 16).</summary>
+    internal static ReplicationPositions AwaitingOwnWrites(ReplicationPositions positions, CopyCursor copy, NodeName self)
+    {
+        if (positions.SetBackAt is not null || positions.OwnWritesAt.IsEmpty) return positions;
+        var (lostTo, recoveredTo) = (positions.Floor.GetValueOrDefault(self), copy.Vector.GetValueOrDefault(self));
+        var awaited = positions.OwnWritesAt
+            .Where(peer => Math.Min(peer.Value, lostTo) > recoveredTo && !positions.PeerIncarnations.ContainsKey(peer.Key))
+            .Select(peer => KeyValuePair.Create(peer.Key, Incarnations.Void));
+        return positions with { OwnWritesAt = [], PeerIncarnations = positions.PeerIncarnations.SetItems(awaited) };
+    }
+
+    /// <summary>
+    /// Makes a rolled-back hub that has copied from an edge copy from one of its other peers too (rule 22). The edge's copy has moved the vector past purged
+    /// deletes, but vouches for no third origin. The older changes of those origins would stay, or come from a log with no tombstone to stop them.
+    /// </summary>
+    /// <param name="before">The positions before the copy ended.</param>
+    internal static ReplicationPositions AfterCopyFromEdge(ReplicationPositions positions, ReplicationPositions before, CopyCursor copy)
+    {
+        if (positions.SetBackAt is not null || positions.FilterOfEdge(copy.Source) is null || copy.Purges is not { } purges) return positions;
+        var purgedTo = purges.PurgedTo.Values.DefaultIfEmpty().Max();
+        if (purgedTo <= 0 || !purges.ShowsRollbackOf(before, copy.Source)) return positions;
+
+        var sources = positions.PeerIncarnations.Keys.Where(IsSource).Select(peer => KeyValuePair.Create(peer, Incarnations.Void)).ToList();
+        return sources is [] ? positions : positions with { SetBackAt = purgedTo, PeerIncarnations = positions.PeerIncarnations.SetItems(sources) };
+
+        bool IsSource(NodeName peer) => positions.FilterOfEdge(peer) is null && !positions.Cursors.ContainsKey(peer)
+            && positions.Taken.GetValueOrDefault(peer) is not { IsNone: true };
+    }
+
     /// <summary>For each origin, the version up to which a row that a copy lacks was deleted. Empty: the copy deletes nothing (rule 22).</summary>
     internal static ImmutableDictionary<NodeName, double> SweptBy(ReplicationPositions positions, CopyCursor copy)
     {
         // A copy of an original has no vector, and one of new rows or new tables tells nothing about older rows.
         if (copy.SourceIncarnation == Incarnations.OfOriginal || copy.Since is not null || copy.IsPartial || !copy.ShowsDeletes) return [];
         var restoredAt = positions.SetBackAt ?? positions.SeededAt ?? 0;
-        var missed = copy.Purges?.MissedBy(positions, copy.Source).ToImmutableDictionary() ?? [];
+        var missed = copy.Purges?.MissedBy(positions, copy.Source, copy.SourceIncarnation).ToImmutableDictionary() ?? [];
         var swept = ImmutableDictionary<NodeName, double>.Empty;
         foreach (var (origin, version) in copy.Vector)
         {

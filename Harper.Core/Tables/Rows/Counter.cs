@@ -69,8 +69,14 @@ public static class Counter
     public static EncodedRecord Visible(Row row)
     {
         if (!row.Adds.Any(static add => !add.IsTrace)) return row.Value;
-        var overlay = new RowOverlay(row.Value);
-        foreach (var group in row.Adds.GroupBy(add => add.Name))
+        var (overlay, adds) = (new RowOverlay(row.Value), CounterRuns.Summed(row.Adds));
+        if (SumOfSmallIntegers(overlay.Get(adds[0].Name).Span, adds) is { } sum)
+        {
+            overlay.Set(adds[0].Name, EncodeNumber(sum));
+            return overlay.Build();
+        }
+
+        foreach (var group in adds.GroupBy(add => add.Name))
             overlay.Set(group.Key, SumInOrder(overlay.Get(group.Key).Span, group));
         return overlay.Build();
     }
@@ -85,27 +91,38 @@ public static class Counter
 
     /// <summary>Adds to the values all adds up to a version that every member has confirmed.</summary>
     public static Row Settle(Row row, double upTo) =>
-        row.Adds.IsEmpty ? row : Fold(row, [.. row.Adds.Where(add => add.Stamp.Version <= upTo)]);
+        row.Adds.IsEmpty ? row : Fold(row, CounterRuns.Due(row.Adds, upTo));
 
     /// <summary>Settles, and keeps the stamp of each counter's newest settled add. At v5 the row stays that new, and an older one would be dropped.</summary>
     internal static Row SettleWithTraces(Row row, double upTo)
     {
         var settled = Settle(row, upTo);
-        var traces = row.Adds.Where(add => add.Stamp.Version <= upTo).GroupBy(add => add.Name)
+        var traces = CounterRuns.Due(row.Adds, upTo).GroupBy(add => add.Name)
             .Select(counter => new CounterAdd(counter.Key, counter.Max(add => add.Stamp), CounterAdd.TraceAmount));
         return settled with { Adds = settled.Adds.AddRange(traces) };
     }
 
+    /// <summary>Whether the row may have summed increments early.</summary>
+    internal static bool IsFull(Row row) => row.Adds.Length >= MaxAdds;
+
+    /// <summary>
+    /// Sums the oldest increments of a counter early if one of its origins writes no runs, as in a mixed cluster. Otherwise the size of the row depends
+    /// only on the number of origins.
+    /// </summary>
     internal static Row Bound(Row row)
     {
         if (row.Adds.Length <= MaxAdds) return row;
+        foreach (var counter in row.Adds.Where(add => add.Total is null && !add.IsWatermark).GroupBy(add => add.Name))
+        {
+            var excess = counter.Count() - MaxAdds;
+            if (excess <= 0 || counter.CountBy(add => add.Stamp.Origin).All(origin => origin.Value <= 2 * CounterRuns.HotIncrements)) continue;
 
-        // Watermarks do not cover what is summed early.
-        var full = row.Adds.CountBy(add => add.Name).Where(counter => counter.Value > MaxAdds).Select(counter => counter.Key).ToHashSet();
-        row = row with { Adds = row.Adds.RemoveAll(add => add.IsWatermark && full.Contains(add.Name)) };
-        var tooMany = row.Adds.GroupBy(add => add.Name).Where(group => group.Count() > MaxAdds)
-            .SelectMany(group => group.OrderBy(add => add.Stamp).Take(group.Count() - MaxAdds));
-        return Fold(row, [.. tooMany]);
+            // Watermarks do not cover what is summed early.
+            row = row with { Adds = row.Adds.RemoveAll(add => add.IsWatermark && add.Name == counter.Key) };
+            row = Fold(row, [.. counter.OrderBy(add => add.Stamp).Take(excess)]);
+        }
+
+        return row;
     }
 
     internal static bool HasAdd(EncodedRecord patch)
@@ -120,7 +137,7 @@ public static class Counter
         if (adds.IsEmpty) return row;
         var overlay = new RowOverlay(row.Value);
         var patched = new AttributeStamps(row, adds.Length);
-        foreach (var group in adds.GroupBy(add => add.Name))
+        foreach (var group in CounterRuns.Summed(adds).GroupBy(add => add.Name))
         {
             overlay.Set(group.Key, SumInOrder(overlay.Get(group.Key).Span, group));
 
@@ -170,6 +187,22 @@ public static class Counter
         var whole = new ArrayBufferWriter<byte>(32);
         new ValueWriter(whole).BigInteger(new BigInteger(amount));
         return [.. AddHead, .. whole.WrittenSpan];
+    }
+
+    /// <summary>The usual case, in which the order does not matter. Null if there are several counters, or if a step could be rounded.</summary>
+    private static double? SumOfSmallIntegers(ReadOnlySpan<byte> value, ImmutableArray<CounterAdd> adds)
+    {
+        if (value.IsEmpty || new ValueReader(value).Kind != ValueKind.Number) return null;
+        var sum = new ValueReader(value).ReadNumber();
+        if (!double.IsInteger(sum)) return null;
+        var bound = Math.Abs(sum);
+        foreach (ref readonly var add in adds.AsSpan())
+        {
+            if (add.Exact is not null || !double.IsInteger(add.Amount) || add.Name != adds[0].Name) return null;
+            (sum, bound) = (sum + add.Amount, bound + Math.Abs(add.Amount));
+        }
+
+        return bound < FirstInexact ? sum : null;
     }
 
     /// <summary>Adds the amounts in the order of their stamps, so that rounding gives the same on every node.</summary>

@@ -21,9 +21,13 @@ internal static class CounterWatermarks
         [0xd4, 0x72, 0x60, 0x92, 0xa5, .. "value"u8, 0xa6, .. "__op__"u8, 0xd3, 0, 0, 0, 0, 0, 0, 0, 0, 0xa3, .. "add"u8];
 
     public static bool IsWatermark(CopiedChange copied) =>
-        copied.Change.Kind == ChangeKind.Patch && copied.Change.Value.Values.Span.SequenceEqual(Encoded);
+        copied.Change.Kind == ChangeKind.Patch && (copied.Change.Value.Values.Span.SequenceEqual(Encoded) || TotalOf(copied) is { IsWatermark: true });
 
-    public static CounterAdd Of(string name, Stamp stamp) => new(name, stamp, CounterAdd.TraceAmount) { IsSum = true };
+    /// <summary>The watermark of a run also has the total that was folded, in case the rest of the run arrives after its settlement.</summary>
+    public static RunningTotal? TotalOf(CopiedChange watermark) => RunningTotal.IncrementIn(watermark.Change.Value.Values.Span)?.Total;
+
+    public static CounterAdd Of(string name, Stamp stamp, RunningTotal? total = null) =>
+        new(name, stamp, CounterAdd.TraceAmount) { IsSum = true, Total = total };
 
     /// <param name="name">Null: for any counter of the row.</param>
     public static bool Has(Row? row, string? name = null)
@@ -51,10 +55,13 @@ internal static class CounterWatermarks
     {
         var settled = Counter.Settle(row, upTo);
         if (!row.Alive) return settled;
-        var watermarks = row.Adds.Where(add => add.Stamp.Version <= upTo && (add.IsWatermark || !add.IsTrace))
+        var watermarks = CounterRuns.Due(row.Adds, upTo).Where(add => add.IsWatermark || !add.IsTrace)
             .GroupBy(add => (add.Name, add.Stamp.Origin))
-            .Select(folded => Of(folded.Key.Name, folded.Max(add => add.Stamp)));
+            .Select(folded => folded.MaxBy(add => add.Stamp))
+            .Select(last => Of(last.Name, last.Stamp, last.Total is null ? null : FoldedTotal(last)));
         return settled with { Adds = settled.Adds.AddRange(watermarks) };
+
+        static RunningTotal FoldedTotal(CounterAdd last) => last.Total! with { Before = last.TotalAfter, PinnedAt = null, IsWatermark = true };
     }
 
     /// <summary>The changes of a row for a Harper for .NET node, followed by its watermarks.</summary>
@@ -64,7 +71,8 @@ internal static class CounterWatermarks
         if (!Has(row)) return changes;
         return changes.AddRange(row.Adds.Where(add => add.IsWatermark).Select(watermark =>
         {
-            var patch = new Change(table, key, ChangeKind.Patch, new EncodedRecord(new Shape([watermark.Name]), Encoded));
+            var value = watermark.Total?.EncodeWith(default) ?? Encoded;
+            var patch = new Change(table, key, ChangeKind.Patch, new EncodedRecord(new Shape([watermark.Name]), value));
             return new CopiedChange(patch.Expiring(row.ExpiresAt, row.ExpirySource), watermark.Stamp);
         }));
     }
@@ -105,7 +113,10 @@ internal static class CounterWatermarks
     }
 
     private static bool HasAllFolded(Row row, Row other, string name) => NewestFirst(other, name).TrueForAll(
-        watermark => Covers(row, watermark, name) || row.OpenAdds.Any(add => add.Name == name && add.Stamp == watermark));
+        watermark => Covers(row, watermark, name) || row.OpenAdds.Any(add => add.Name == name && Implies(add, watermark)));
+
+    private static bool Implies(CounterAdd add, Stamp stamp) =>
+        add.Stamp == stamp || (add.Stamp.Origin == stamp.Origin && add.Total?.Start <= stamp.Version && stamp < add.Stamp);
 
     private static List<Stamp> NewestFirst(Row row, string name) =>
         [.. row.Adds.Where(add => add.IsWatermark && add.Name == name).Select(add => add.Stamp).OrderDescending()];

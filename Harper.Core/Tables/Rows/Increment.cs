@@ -26,6 +26,9 @@ internal readonly record struct Increment(double Amount, ExactAmount? Exact = nu
     private static readonly byte[] ExactHead =
         [0xd4, 0x72, 0x60, 0x93, 0xa6, .. "__op__"u8, 0xa9, .. "__exact__"u8, 0xa5, .. "value"u8, 0xa3, .. "add"u8, 0xd4, 0, 0];
 
+    /// <summary>Set if the increment belongs to a run.</summary>
+    public RunningTotal? Total { get; init; }
+
     /// <summary>The amount as rows and receipts store it. If <see cref="IsExactMarker"/> holds for it, the encoded exact amount follows.</summary>
     public double StoredAmount => Exact is not null ? BitConverter.Int64BitsToDouble(ExactMarker) : double.IsNaN(Amount) ? double.NaN : Amount;
 
@@ -33,11 +36,12 @@ internal readonly record struct Increment(double Amount, ExactAmount? Exact = nu
 
     public static bool IsExactMarker(double stored) => BitConverter.DoubleToInt64Bits(stored) == ExactMarker;
 
-    public static bool IsExact(ReadOnlySpan<byte> value) =>
-        value is [0xd4, 0x72, _, ..] && value[AfterRecordId..].StartsWith(ExactHead.AsSpan(AfterRecordId));
+    public static bool IsExact(ReadOnlySpan<byte> value) => HasExactHead(value) || RunningTotal.IncrementIn(value) is { Exact: not null };
 
-    /// <summary>Returns null unless the value of a patch is an exact increment.</summary>
-    public static Increment? ExactIn(ReadOnlySpan<byte> value) => IsExact(value) && ExactAmount.Read(value[ExactHead.Length..]) is { } exact ? Of(exact) : null;
+    /// <summary>Returns null unless the value of a patch is an increment that only a node can write: an exact one, or one of a run.</summary>
+    public static Increment? ExactIn(ReadOnlySpan<byte> value) => HasExactHead(value) ? ReadExact(value[ExactHead.Length..]) : RunningTotal.IncrementIn(value);
+
+    public static Increment? ReadExact(ReadOnlySpan<byte> number) => ExactAmount.Read(number) is { } exact ? Of(exact) : null;
 
     /// <summary>Returns false if the value of a patch is not an increment.</summary>
     public static bool TryRead(ReadOnlySpan<byte> value, out Increment increment)
@@ -82,12 +86,17 @@ internal readonly record struct Increment(double Amount, ExactAmount? Exact = nu
     public Increment Plus(Increment other) =>
         Exact is null && other.Exact is null ? new Increment(Amount + other.Amount) : Of(AsExact.Plus(other.AsExact));
 
+    public Increment Minus(Increment other) => Plus(new Increment(0 - other.Amount, other.Exact?.Negated()));
+
     /// <summary>Whether <see cref="Plus"/> keeps all digits that the two increments would keep if they were added one by one.</summary>
     public bool CanCombine(Increment other) => Exact is null && other.Exact is null
         ? !double.IsInteger(Amount) || Math.Abs(Amount + other.Amount) < FirstInexact
         : AsExact.Plus(other.AsExact).IsStorable;
 
-    public byte[] Encode() => Exact is null ? Counter.EncodeAdd(Amount) : [.. ExactHead, .. Exact.Encode()];
+    public byte[] Encode() => Total?.EncodeWith(this) ?? (Exact is null ? Counter.EncodeAdd(Amount) : [.. ExactHead, .. Exact.Encode()]);
+
+    private static bool HasExactHead(ReadOnlySpan<byte> value) =>
+        value is [0xd4, 0x72, _, ..] && value[AfterRecordId..].StartsWith(ExactHead.AsSpan(AfterRecordId));
 
     // Adding 0.0 turns a negative zero, which would pass for a trace, into a positive one.
     private static Increment Of(ExactAmount exact) => new(exact.ToDouble() + 0.0, exact);

@@ -30,9 +30,18 @@ public readonly record struct CounterAdd(string Name, Stamp Stamp, double Amount
     /// <summary>Set if <see cref="Amount"/> is only approximate.</summary>
     internal ExactAmount? Exact { get; init; }
 
-    internal Increment Increment => new(Amount, Exact);
+    /// <summary>Set if the entry belongs to a run: see <see cref="CounterRuns"/>.</summary>
+    internal RunningTotal? Total { get; init; }
 
-    internal static CounterAdd Of(string name, Stamp stamp, Increment increment) => new(name, stamp, increment.Amount) { Exact = increment.Exact };
+    internal bool IsPinned => Total?.PinnedAt is not null;
+
+    /// <summary>The sum of the entry's run, up to and including this entry.</summary>
+    internal Increment TotalAfter => IsTrace ? Total!.Before : Total!.Before.Plus(Increment);
+
+    internal Increment Increment => new(Amount, Exact) { Total = Total };
+
+    internal static CounterAdd Of(string name, Stamp stamp, Increment increment) =>
+        new(name, stamp, increment.Amount) { Exact = increment.Exact, Total = increment.Total };
 
     /// <summary>Whether an add with this stamp is counted by this entry.</summary>
     internal bool Counts(Stamp add) => IsSum ? add.Origin == Stamp.Origin && add.Version <= Stamp.Version : add == Stamp;

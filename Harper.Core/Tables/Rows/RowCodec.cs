@@ -11,7 +11,7 @@ namespace Harper.Core.Records;
 /// <code>
 /// flags, [base version f64, base origin], [expires f64],
 /// [count, { attribute index, version f64, origin }]          patched attributes
-/// [count, { name, version f64, origin, amount f64 }]         adds; the version of a sum is negated, and an exact amount follows a marker
+/// [count, { name, version f64, origin, amount f64 }]         adds; the version of a sum is negated, and markers precede running totals and exact amounts
 /// shape id (0: count, names), values to the end
 /// </code>
 /// Numbers are LEB128, times big-endian. Nearly all rows were never patched, and take a dozen bytes besides their values.
@@ -113,11 +113,15 @@ public static class RowCodec
         {
             if (!TryNumber(stored, ref at, out var nameLength) || (at += nameLength) > stored.Length) return false;
             if (!TryTime(stored, ref at, out _) || !TryNumber(stored, ref at, out _) || !TryTime(stored, ref at, out var amount)) return false;
+            if (IsTotalMarker(amount) && (!TryNumber(stored, ref at, out var length) || (at += length) > stored.Length || !TryTime(stored, ref at, out amount)))
+                return false;
             if (amount != 0 || !double.IsNegative(amount)) return false;
         }
 
         return true;
     }
+
+    private static bool IsTotalMarker(double amount) => BitConverter.DoubleToInt64Bits(amount) == RunningTotal.StoredMarker;
 
     private static bool TryTime(ReadOnlySpan<byte> stored, ref int at, out double time)
     {
@@ -222,6 +226,12 @@ public static class RowCodec
         {
             writer.Text(add.Name);
             WriteStamp(ref writer, add.IsSum || add.IsWatermark ? add.Stamp with { Version = -add.Stamp.Version } : add.Stamp, dictionary);
+            if (add.Total is { } total)
+            {
+                writer.Double(BitConverter.Int64BitsToDouble(RunningTotal.StoredMarker));
+                writer.Counted(total.Encode());
+            }
+
             writer.Double(add.Increment.StoredAmount);
             if (add.Exact is { } exact) writer.Counted(exact.Encode());
         }
@@ -236,8 +246,15 @@ public static class RowCodec
             var name = reader.Text();
             var stamp = ReadStamp(ref reader, dictionary);
             var amount = reader.Double();
+            RunningTotal? total = null;
+            if (IsTotalMarker(amount))
+            {
+                total = RunningTotal.Read(reader.Counted().Span) ?? throw new InvalidDataException("A stored running total is damaged.");
+                amount = reader.Double();
+            }
+
             var increment = Increment.IsExactMarker(amount) ? Increment.OfStoredExact(reader.Counted().Span) : new Increment(amount);
-            adds.Add(CounterAdd.Of(name, stamp with { Version = Math.Abs(stamp.Version) }, increment) with { IsSum = stamp.Version < 0 });
+            adds.Add(CounterAdd.Of(name, stamp with { Version = Math.Abs(stamp.Version) }, increment) with { IsSum = stamp.Version < 0, Total = total });
         }
 
         return adds.MoveToImmutable();

@@ -23,6 +23,7 @@ public static class RowMerge
     internal static MergeResult Apply(Row? row, in Change change, Stamp stamp, ExpiryRule expiry, bool keepsAdds = false)
     {
         if (!change.IsExpiryFixed) return Apply(row, expiry.Assume(change, stamp.Version), stamp, expiry, keepsAdds);
+        if (CounterRuns.PinnedVersion(change) is { } pinned && pinned < stamp.Version) stamp = stamp with { Version = pinned };
         if (row is not null && stamp <= row.Base) return new MergeResult(row, false);
 
         // The tombstone of an eviction must not become the base of later patches, or it would pass for a delete.
@@ -77,7 +78,7 @@ public static class RowMerge
         HashSet<string>? counted = null;
         foreach (var add in row.Adds)
             if (add.Counts(stamp)) (counted ??= new HashSet<string>(StringComparer.Ordinal)).Add(add.Name);
-        var offset = 0;
+        var (offset, adds) = (0, row.Adds);
         foreach (var name in change.Value.Shape.Names)
         {
             var value = RowOverlay.ValueAt(change.Value.Values, ref offset);
@@ -87,11 +88,15 @@ public static class RowMerge
                 overlay.Set(name, value);
                 patched.Set(name, stamp);
             }
+            else if (increment.Total is not null)
+            {
+                if (!CounterRuns.IsFolded(row, name, stamp)) adds = CounterRuns.With(adds, CounterAdd.Of(name, stamp, increment));
+            }
             else if (counted?.Contains(name) != true) (added ??= []).Add(CounterAdd.Of(name, stamp, increment));
         }
 
-        if (!patched.HasChanged && added is null) return null;
-        var adds = patched.HasChanged && !row.Adds.IsEmpty ? NotReplaced(row.Adds, change.Value.Shape, stamp, ref patched) : row.Adds;
+        if (!patched.HasChanged && added is null && adds == row.Adds) return null;
+        if (patched.HasChanged && !adds.IsEmpty) adds = NotReplaced(adds, change.Value.Shape, stamp, ref patched);
         if (added is not null) adds = adds.AddRange(added);
         return row with { Value = overlay.Build(), Patched = patched.Build(), Adds = adds, IsEvicted = false };
     }

@@ -35,6 +35,9 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     /// <summary>Some table, which may be dropped by now, was renamed without a rewrite.</summary>
     internal bool HasRenamedTables { get; init; }
 
+    /// <summary>The last log position from which writes were withdrawn since the start. Copies of such entries in memory are outdated.</summary>
+    internal double WithdrawnTo { get; init; }
+
     /// <summary>The database has had a counter column or an exact increment, which a release before 0.5.0 would misread (ADR 67).</summary>
     internal bool NeedsRelease5 { get; init; }
 
@@ -46,6 +49,13 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
 
     /// <summary>The cluster decides the writes to some table (rule 39).</summary>
     internal bool HasAgreedTables { get => field || Hidden.Count > 0; } = Tables.Values.Any(table => table.IsAgreed);
+
+    /// <summary>Whether this node grants some of the database's locks itself.</summary>
+    internal bool HasLocalLocks { get => field || Schema.IsActiveActive; } = Tables.Values.Any(table => table.HasLocalConstraints);
+
+    /// <summary>Whether only DDL and the refresh of a materialized view need the leader.</summary>
+    internal bool IsFullyLocal { get => field && Schema.IsActiveActive; } =
+        Tables.Values.All(table => !table.IsAgreed || table.Declaration is { IsMaterializedView: true });
 
     /// <inheritdoc cref="PlacementPolicy.Of(IEnumerable{TableDefinition})"/>
     internal PlacementPolicy Policy { get; } = PlacementPolicy.Of(Tables.Values);

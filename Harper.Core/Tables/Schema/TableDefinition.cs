@@ -115,7 +115,7 @@ public sealed record TableDefinition
     internal bool IsOfSql => Declaration is not null || HiddenTables.Has(Name);
 
     /// <summary>Whether every stored value was judged under the column that it has now.</summary>
-    internal bool KeepsItsTypes => (IsAgreed || Declaration is { IsTemporary: true }) && Former.IsEmpty;
+    internal bool KeepsItsTypes => (HasLocks || Declaration is { IsTemporary: true }) && Former.IsEmpty;
 
     /// <summary>A view reads the stored rows under this definition, without the write intents that it would overlay.</summary>
     internal bool IgnoresIntents { get; init; }
@@ -144,6 +144,12 @@ public sealed record TableDefinition
     internal bool WasDropReplicated { get; init; }
 
     internal bool IsAgreed => AgreedSince > 0;
+
+    /// <inheritdoc cref="TablePlacement.HasLocalConstraints"/>
+    internal bool HasLocalConstraints => Declaration is { Placement.HasLocalConstraints: true };
+
+    /// <summary>Whether its writers take locks, from the leader or from their own node.</summary>
+    internal bool HasLocks => IsAgreed || HasLocalConstraints;
 
     internal bool HasUnique => Attributes.Any(static attribute => attribute.IsUnique);
 

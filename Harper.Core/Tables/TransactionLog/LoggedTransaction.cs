@@ -77,6 +77,13 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
         init => _rest = ReferenceEquals(value, Note) ? _rest : Packed(Rare() with { Note = value });
     }
 
+    /// <summary>Null unless the table is published. They stay in this node's log (ADR 70).</summary>
+    internal RowImages? Images
+    {
+        get => (_rest as Rarity)?.Images;
+        init => _rest = ReferenceEquals(value, Images) ? _rest : Packed(Rare() with { Images = value });
+    }
+
     /// <summary>The change was applied to a row of this node.</summary>
     public bool IsApplied => IsTaken && Change.Kind != ChangeKind.Message;
 
@@ -99,7 +106,8 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
     /// <summary>A newer row has superseded this change, but Raft has committed it, so a rebuilt log must keep it (rule 9).</summary>
     internal bool IsSupersededCommitOf(Stamp stamp) => IsPassedOn && Agreement.AgreedOrigin.Is(stamp.Origin);
 
-    private static object? Packed(Rarity rarity) => rarity is { IsStub: false, Held: HeldKind.None, IsPassedOn: false, StoresRecipients: false, Note: null }
+    private static object? Packed(Rarity rarity) =>
+        rarity is { IsStub: false, Held: HeldKind.None, IsPassedOn: false, StoresRecipients: false, Note: null, Images: null }
         ? ImmutableCollectionsMarshal.AsArray(rarity.Recipients)
         : rarity;
 
@@ -108,6 +116,8 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
     private sealed record Rarity(bool IsStub, HeldKind Held, bool IsPassedOn, ImmutableArray<NodeName> Recipients, bool StoresRecipients, Edges.RowNote? Note)
     {
         public static readonly Rarity None = new(false, HeldKind.None, false, default, false, null), Stub = None with { IsStub = true };
+
+        public RowImages? Images { get; init; }
     }
 }
 

@@ -6,7 +6,7 @@ namespace Harper.Core.Schema;
 internal static class HiddenTables
 {
     private const string StagePrefix = "/stage/";
-    private const char IntentMark = 'i';
+    private const char IntentMark = 'i', FenceMark = 'w';
     private const int IdLength = 32;
 
     /// <summary>The key of <see cref="Schema"/> and of <see cref="Sequences"/>.</summary>
@@ -33,6 +33,11 @@ internal static class HiddenTables
     public static TableName IntentsOf(string table, Guid chance) => new($"{StagePrefix}{IntentMark}{chance.ToString("N")[1..]}/{table}");
 
     public static bool HoldsIntents(TableName table) => table.Value is ['/', ..] name && IsStage(name) && name[StagePrefix.Length] == IntentMark;
+
+    /// <summary>The name of an empty stage that stops the writers of its table (ADR 68).</summary>
+    public static TableName FenceOf(string table, Guid chance) => new($"{StagePrefix}{FenceMark}{chance.ToString("N")[1..]}/{table}");
+
+    public static bool IsFence(string table) => IsStage(table) && table[StagePrefix.Length] == FenceMark;
 
     /// <summary>The table whose directions and filters hold for this one: itself, unless it is a stage.</summary>
     public static TableName TargetOf(TableName table) =>

@@ -8,9 +8,15 @@ internal static class MessageHints
 {
     private const string Unavailable = "Strongly consistent tables and locks are unavailable";
 
-    private const string FullDisk = "Enlarge the volume or free some space: delete old backups, log files and "
-        + "'+set-aside-' folders, run 'harper delete_transaction_logs_before', or drop tables. Reads still work, "
-        + "and writes resume automatically.";
+    private const string Stalled = "Agreed tables and locks stand still";
+
+    private const string FullDisk = "Enlarge the volume or free some space: delete old backups, log files and '+set-aside-' folders, or drop tables. "
+        + "'harper delete_transaction_logs_before database=DATABASE table=ANY_TABLE timestamp=$(date +%s000)' empties a database's transaction log, "
+        + "after which peers that lag need a full copy. Writes resume automatically. Until then, reads on this node may be stale, "
+        + "and linearizable reads of strongly consistent tables, the default on the PostgreSQL port, can fail: use another node.";
+
+    private const string HandIn = "run this on the removed node, with the credentials of a super_user of a member: "
+        + """harper hand_in_writes hostname=MEMBER authorization='{"username": "USER", "password": "PASSWORD"}'""";
 
     private const string Renewal = "Run 'harper certificates' on that node to see the issuer. If the node issued it, "
         + "run 'harper certificates renew'. If you provided it, replace its files or run 'harper add_certificate'. "
@@ -33,8 +39,11 @@ internal static class MessageHints
         ("certificate has expired (", "Run 'harper status' on both nodes. The one whose certificate has expired says how to renew it."),
         ("No member lets this node in", "Unless this node was renamed, check the certificates: "
             + "run 'harper status' on this node and on its peers, and look for one that has expired."),
+        ("so run reset_consensus now", $"{Unavailable}, because the cluster has no quorum. The lost voters have been removed, "
+            + "so run 'harper reset_consensus confirm=true' now, on one surviving node. That discards the writes that only they had."),
         ("there is no majority: ", $"{Unavailable}, because the cluster has no quorum. Start or reconnect the unreachable "
-            + "voters. Only if they are permanently lost, run 'harper remove_node hostname=NAME force=true' for each, and "
+            + "voters. If they are running, check the network and wait: a slow link can cause this while a node catches up. "
+            + "Only if they are permanently lost, run 'harper remove_node hostname=NAME force=true' for each, and "
             + "then 'harper reset_consensus confirm=true'. That discards the writes that only they had."),
         ("no hub can ask for it", $"{Unavailable}, because no hub with a quorum is reachable. "
             + "Start a hub, or repair the network to it. Eventually consistent tables still work."),
@@ -45,14 +54,21 @@ internal static class MessageHints
         ("cannot use its log in", $"{Unavailable}, because this node cannot use its Raft log. Check its disk."),
         ("let it decide alone", $"{Unavailable}, because this node is no longer a member."),
         ("too many requests wait", "The Raft leader is overloaded. Retry, or reduce the load."),
-        ("Agreed tables and locks stand still", Election),
+        (Stalled, Election),
         ("The cluster cannot decide now", Election),
+        ("has not received all that the cluster has decided", "This node lags behind the Raft leader. If this persists, run 'harper status' on it: "
+            + "a full disk or a broken link keeps it from applying changes. Use another node meanwhile."),
+        ("hand_in_writes gives the cluster", $"Unless this node has drained, its unreplicated writes are lost until you {HandIn}"),
+        ("gives up what only it has", $"With force=true, the node's unreplicated writes are lost unless you then {HandIn}"),
+        ("This node is draining, and has waited", "Fix what the drain waits for. 'harper remove_node hostname=NAME cancel=true' keeps the node. "
+            + "force=true removes it at once, without its unreplicated writes."),
         ("All holders of some records are away", "All replicas of a shard are down. Start one of them."),
         ("whole on no node that answers", "No reachable replica has these records. Start the nodes that are down."),
         ("do not count now", "A replica is down or being replaced. Do not stop more nodes until it is back."),
         ("Records have not moved for a minute", "Rebalancing has stalled. Check that all nodes can reach each other."),
         ("The quarantine of ", "These replicated transactions could not be applied. 'harper get_quarantine' shows why."),
-        ("availability is set to Unavailable", "To receive traffic again, run 'harper clear_status id=availability'."),
+        ("availability is set to Unavailable", "A joining node sets this status, and becomes available by itself when its copy is complete. "
+            + "If an operator has set it, run 'harper clear_status id=availability' to receive traffic again."),
     ];
 
     private static readonly (string[] Texts, string Hint)[] Terms =
@@ -78,6 +94,12 @@ internal static class MessageHints
     public static string? RemedyFor(string message) =>
         Array.Find(Remedies, remedy => message.Contains(remedy.Text, StringComparison.Ordinal)).Hint;
 
-    /// <summary>The message for a terminal, with its hint on a second line.</summary>
-    public static string WithHint(string message) => For(message) is { } hint ? $"{message}\n  Hint: {hint}" : message;
+    /// <summary>An alarm for a terminal, with its hint on a second line. The hint comes first where the alarm's own words are obscure.</summary>
+    public static string WithHint(string message)
+    {
+        if (For(message) is not { } hint) return message;
+        if (!message.StartsWith(Stalled, StringComparison.Ordinal)) return $"{message}\n  Hint: {hint}";
+        var lead = hint.StartsWith(Unavailable, StringComparison.Ordinal) ? hint : $"{Unavailable}. {hint}";
+        return $"{lead}\n  Alarm: {message}";
+    }
 }

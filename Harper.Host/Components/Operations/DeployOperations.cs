@@ -108,6 +108,7 @@ internal sealed class DeployOperations(
         }
         catch (Exception failure)
         {
+            deployments.NoteFailure(change, failure);
             trail.Failed(failure.Message);
             throw;
         }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Users;
 using Harper.Core.Identity;
@@ -43,11 +44,15 @@ internal sealed class ComponentRoles(IUserStore users, IDatabaseDirectory databa
 
     private void Check(UserRole role, string place, Func<DatabaseName, DatabaseCatalog?> catalogOf)
     {
-        var check = new RolePermissionCheck(name => catalogOf(new DatabaseName(name)), isOperation);
+        var check = new RolePermissionCheck(name => catalogOf(new DatabaseName(name)), isOperation) { ConfirmAbsence = databases.ConfirmAbsence };
         try
         {
             var fields = OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { role = role.Name, permission = role.Permission }));
             check.Check(fields, "role");
+        }
+        catch (OperationError error) when (error.Status == 503)
+        {
+            throw new OperationError(503, $"{place}: {error.Message}") { RetryAfterSeconds = error.RetryAfterSeconds };
         }
         catch (OperationError error)
         {

@@ -5,6 +5,7 @@ using Harper.Actors.Cluster;
 using Harper.Actors.Components;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Cluster;
+using Harper.Core.Components;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
@@ -24,8 +25,8 @@ internal sealed class AccountOffers(SharedAccountTable table, OtherNodes others,
 
     public string Mark => "/" + table.Changes.ToString(CultureInfo.InvariantCulture);
 
-    public async Task<bool> OfferAsync(NodeName peer, CancellationToken cancellation) =>
-        !(await SendAsync(peer, null, cancellation).ConfigureAwait(false)).Exists(refusal => refusal.MayPass);
+    public async Task<OfferResult> OfferAsync(NodeName peer, CancellationToken cancellation) =>
+        (await SendAsync(peer, null, cancellation).ConfigureAwait(false)).Exists(refusal => refusal.MayPass) ? OfferResult.Failed : OfferResult.Taken;
 
     /// <summary>Takes one account to all nodes, and says for each what became of it.</summary>
     public IOperationForwarding For(SharedAccount account) => new Delivery(this, account);

@@ -8,6 +8,7 @@ using Harper.Actors.Operations;
 using Harper.Actors.Operations.Users;
 using Harper.Actors.Peers;
 using Harper.Actors.Users;
+using Harper.Core.Components;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Host.Composition;
@@ -123,7 +124,7 @@ internal sealed partial class AccountSharing : IOperationFamily
     {
         var (isAsked, knowsAll) = (call.Fields.Flag(AsksForOffer), _hasFetched);
         if (isAsked && call.Caller.Node is { } peer && _table.Exists
-            && !await _offers.OfferAsync(new NodeName(peer), cancellation).ConfigureAwait(false))
+            && await _offers.OfferAsync(new NodeName(peer), cancellation).ConfigureAwait(false) != OfferResult.Taken)
             throw new OperationError(502, $"{peer} did not take all users and roles");
         if (isAsked && !knowsAll) throw new OperationError(503, "this node may lack users and roles, since it is starting: ask another too");
         return await _intake.AnswerAsync(call, cancellation).ConfigureAwait(false);

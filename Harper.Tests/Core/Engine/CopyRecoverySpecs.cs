@@ -88,6 +88,109 @@ public sealed class CopyRecoverySpecs
     }
 
     [Fact]
+    public void A_copied_counter_should_not_bring_an_increment_that_is_ahead_of_the_clock()
+    {
+        using TestDatabase database = new(), source = new(self: Peer);
+        foreach (var node in (TestDatabase[])[database, source])
+        {
+            node.Receive(Other, 100, 0, Records.Put("a", ("n", 1)));
+            node.Receive(Other, 200, 100, Records.Patch("a", ("n", Records.Add(2))));
+        }
+
+        source.Commit(new CommitRequest.Settle(source.Engine.Positions.Head));
+        source.Now += 90_000;
+        source.Write(Records.Update("a", ("n", Records.Add(4))));
+        var changes = CounterWatermarks.ChangesOf(TestDatabase.Dogs, Records.Put("a").Key, source.Row("a")!);
+        Assert.Contains(changes, CounterWatermarks.IsWatermark);
+
+        database.Commit(new CommitRequest.CopyChunk(changes, CopyFrom(Peer, source.Engine.Positions.Through)));
+        Assert.Equal("id=a n=3", database.Read("a"));
+
+        database.Now += 90_000;
+        database.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.Equal("id=a n=7", database.Read("a"));
+    }
+
+    [Fact]
+    public void A_session_token_should_not_be_met_by_a_copied_change_that_is_deferred()
+    {
+        using var database = new TestDatabase();
+        database.Commit(new CommitRequest.Positions([new PositionUpdate.MarkHistory()]));
+        var (shown, deferred) = (new Stamp(database.Now, Peer), new Stamp(database.Now + 90_000, Peer));
+        var copy = CopyFrom(Peer, [new(Peer, deferred.Version)]);
+        database.Commit(new CommitRequest.CopyChunk([new(Records.Put("a"), shown), new(Records.Put("b"), deferred)], copy));
+        database.Commit(new CommitRequest.CopyComplete(copy, null));
+        Assert.InRange(database.Engine.Positions.VisibleVector[Peer], shown.Version, Math.BitDecrement(deferred.Version));
+        Assert.InRange(database.Reopen().Positions.VisibleVector[Peer], shown.Version, Math.BitDecrement(deferred.Version));
+
+        database.Now += 90_000;
+        database.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.Equal(deferred.Version, database.Engine.Positions.VisibleVector[Peer]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_joining_node_should_refuse_to_read_a_table_until_its_copied_rows_are_due(bool isJoining)
+    {
+        using var database = new TestDatabase();
+        var cats = new TableName("cats");
+        database.CreateTable(cats);
+        database.Commit(new CommitRequest.Positions([isJoining ? new PositionUpdate.RowsElsewhere() : new PositionUpdate.MarkHistory()]));
+        var (first, last) = (new Stamp(database.Now + 90_000, Peer), new Stamp(database.Now + 120_000, Peer));
+        var copy = CopyFrom(Peer, [new(Peer, last.Version)]);
+        CommitRequest[] requests =
+            [new CommitRequest.CopyChunk([new(Records.Put("a"), first), new(Records.Put("b"), last)], copy), new CommitRequest.CopyComplete(copy, null)];
+        database.Engine.Commit(requests, database.Now);
+
+        Assert.Equal((!isJoining, true), (MayRead(TestDatabase.Dogs), MayRead(cats)));
+        Assert.Equal(isJoining, ReplicaErrors.Describe(DatabaseName.Data, database.Engine.Positions).Contains("ahead of its clock", StringComparison.Ordinal));
+
+        database.Now += 30_000;
+        database.Commit(new CommitRequest.ReleaseQuarantine());
+        database.Commit(new CommitRequest.CopyComplete(copy with { Source = Other }, null));
+        database.Commit(new CommitRequest.Positions([new PositionUpdate.AcceptRows(database.Engine.Positions.Missing)]));
+        database.Write(Records.Upsert("c"));
+        database.Reopen();
+        Assert.Equal(!isJoining, MayRead(TestDatabase.Dogs));
+
+        database.Now += 30_000;
+        database.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.True(new ReplicaState(database.Engine.Positions).ServesAllReads);
+        Assert.Equal(("id=a", "id=b"), (database.Read("a"), database.Read("b")));
+
+        bool MayRead(TableName table) => new ReplicaState(database.Engine.Positions).Allows(ReplicaUse.Read, database.Engine.Catalog.Find(table));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_hub_that_has_missed_what_its_edge_has_purged_should_copy_from_a_core_node_too(bool isRolledBack)
+    {
+        using var database = new TestDatabase();
+        ImmutableDictionary<TableName, RowCondition> byStore = [new(new TableName("stock"), new RowCondition("store", ["1"]))];
+        database.Commit(new CommitRequest.Positions([new PositionUpdate.FiltersRows(Peer, new RowFilter(Peer, byStore, byStore))]));
+        database.Commit(new CommitRequest.Positions([new PositionUpdate.PeerIncarnation(Other, Guid.NewGuid())]));
+        database.Receive(Other, 100, 0, Records.Put("a"));
+        if (!isRolledBack) database.Receive(Peer, 200, 0, Records.Remove("a"));
+        var purges = new PurgeState([new(Other, 100), new(Peer, 200)], TableFilter.All, TableFilter.All) { IsAcknowledged = true };
+
+        Copy(CopyFrom(Peer, [new(Peer, 200)]));
+        Assert.Equal(isRolledBack, PeerMarks.HasLostOf(database.Reopen().Positions, Other));
+
+        Copy(CopyFrom(Other, purges.PurgedTo));
+        Assert.Null(database.Read("a"));
+        Assert.Null(database.Engine.Positions.SetBackAt);
+        Assert.False(PeerMarks.MissesOwn(database.Engine.Positions, database.Name));
+
+        void Copy(CopyCursor copy)
+        {
+            database.Commit(new CommitRequest.CopyChunk([], copy with { Purges = purges }) { EmptyTable = TestDatabase.Dogs });
+            database.Commit(new CommitRequest.CopyComplete(copy with { Purges = purges }, null));
+        }
+    }
+
+    [Fact]
     public void A_hub_that_recovers_from_an_edge_should_count_its_own_writes_as_complete_after_a_copy_from_a_core_node()
     {
         using var database = new TestDatabase();

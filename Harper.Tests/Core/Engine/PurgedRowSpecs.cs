@@ -1,5 +1,6 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
@@ -57,16 +58,18 @@ public sealed class PurgedRowSpecs : IDisposable
         Assert.Equal((null, null, "id=kept"), (_voter.Read("a"), _voter.Read("b"), _voter.Read("kept")));
     }
 
-    [Fact]
-    public void A_restored_node_should_keep_the_rows_that_its_source_may_have_lost_in_a_repair()
+    [Theory]
+    [InlineData(0, null)]
+    [InlineData(1, "id=kept")]
+    public void A_restored_node_should_keep_only_the_rows_that_its_source_may_have_lost_in_a_repair(int repairedAfter, string? expected)
     {
-        var repaired = _leader.Engine.Positions with { MayHaveLostRows = true };
+        var repaired = _leader.Engine.Positions with { LostUpTo = _entries[repairedAfter].Transaction.Stamp.Version };
         var copy = CopyFrom(_leader.Name) with { Purges = PurgeState.Of(repaired, _leader.Engine.Catalog, _leader.Name, Peer) };
         foreach (var entry in _entries) _voter.Commit(entry);
         _voter.Commit(new CommitRequest.Positions([new PositionUpdate.Restored()]));
         _voter.Commit(new CommitRequest.CopyChunk([], copy) { EmptyTable = TestDatabase.Dogs });
 
-        Assert.Equal("id=kept", _voter.Read("kept"));
+        Assert.Equal(expected, _voter.Read("kept"));
     }
 
     [Fact]
@@ -77,6 +80,16 @@ public sealed class PurgedRowSpecs : IDisposable
 
         Assert.NotEmpty(purges.PurgedTo);
         Assert.Equal(purges.PurgedTo, PurgeState.Of(_voter.Reopen().Positions, _voter.Engine.Catalog, Peer, _leader.Name).PurgedTo);
+    }
+
+    [Fact]
+    public void A_stale_peer_should_not_bring_its_tombstone_back()
+    {
+        var delete = new CopiedChange(_entries[3].Transaction.Changes[0], _entries[3].Transaction.Stamp);
+        var copy = CopyFrom(Peer) with { Purges = new PurgeState([], TableFilter.All, TableFilter.All) { IsStale = true } };
+        _leader.Commit(new CommitRequest.CopyChunk([delete], copy));
+        using var view = _leader.Engine.OpenView(_leader.Now);
+        Assert.Null(view.ReadRow(view.Catalog.Find(TestDatabase.Dogs)!, delete.Change.Key));
     }
 
     public void Dispose()

@@ -29,6 +29,18 @@ public sealed class SetBackSpecs : IDisposable
 
     public void Dispose() => _database.Dispose();
 
+    [Theory]
+    [InlineData(950, false)]
+    [InlineData(960, true)]
+    public void It_should_also_copy_from_a_peer_that_has_more_of_its_lost_writes_than_the_first_source(double onPeer, bool copies)
+    {
+        _database.Commit(new CommitRequest.OwnWritesAhead(onPeer, B));
+        var copy = new CopyCursor(A, Incarnation, [new(A, 506), new(_database.Name, 950)], 950, null, default, 0, 0, Merging: true);
+        _database.Commit(new CommitRequest.CopyComplete(copy, null));
+        Assert.Null(_database.Engine.Positions.SetBackAt);
+        Assert.Equal(copies, PeerMarks.HasLostOf(_database.Engine.Positions, B));
+    }
+
     [Fact]
     public void A_copy_should_keep_the_last_row_of_a_chunk_although_a_commit_runs_out_of_memory_before_the_next()
     {

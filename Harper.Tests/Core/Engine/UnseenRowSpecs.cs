@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
+using Harper.Core.Constraints;
 using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Schema;
+using Harper.Core.Values;
 using Harper.Core.Verification;
 using Harper.Tests.Support;
 using Xunit;
@@ -160,7 +162,107 @@ public sealed class UnseenRowSpecs : IDisposable
         }
     }
 
+    [Fact]
+    public void A_truncation_should_be_refused_if_a_row_that_it_has_seen_would_survive_it()
+    {
+        var leaderTime = _node.Now;
+        WriteToDeclaredTable(unseen: 0);
+        _node.Now += 90_000;
+        _node.Write(Declaring.Put("dogs", "future"));
+
+        var pending = Declaring.Changing(_node.Engine.Catalog, schema => schema.With(schema.Table("dogs")!.Truncated()))
+            .HavingReceived(_node.Engine.Catalog.Schema, _node.Engine.Positions);
+        var refusal = Assert.IsType<CommitResult.Rejected>(_raft.Decide(_node.Engine, _node.Commit, leaderTime, pending.Writes));
+        Assert.Contains("correct the clock", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_truncation_should_keep_a_later_update_of_a_row_that_it_has_removed()
+    {
+        using var site = OpenSite();
+        site.Write(Records.Insert("updated", ("n", 1)), Records.Insert("unchanged", ("n", 1)));
+        var received = site.Engine.Positions;
+        site.Now += 1000;
+        site.Write(Records.Update("updated", ("n", 2)), Records.Insert("new", ("n", 3)));
+        site.Write(Records.Update("new", ("n", 4)));
+
+        DeclareFor(site, schema => schema.With(schema.Table("dogs")!.Truncated()), received);
+
+        Assert.EndsWith("id=updated n=2", Assert.Single(SavedRows(site)), StringComparison.Ordinal);
+        Assert.Null(site.Read("updated"));
+        Assert.EndsWith("id=new n=4", site.Read("new"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_edge_should_keep_the_values_of_a_dropped_column_in_the_rows_that_it_has_not_sent()
+    {
+        using var edge = OpenSite();
+        var sent = ImmutableDictionary<TableName, RowCondition>.Empty.Add(TestDatabase.Dogs, new("store", ["1"]));
+        edge.Commit(new CommitRequest.Positions([new PositionUpdate.FiltersRows(_node.Name, new(edge.Name, [], sent))]));
+        edge.Write(Records.Insert("sent", ("store", 1), ("n", 1)), Records.Insert("local", ("store", 2), ("n", 2)));
+
+        DropColumn(edge, _node.Engine.Positions with { Through = edge.Engine.Positions.Through });
+
+        Assert.Equal(["id=local n=2 store=2"], SavedRows(edge));
+    }
+
+    [Fact]
+    public void A_late_increment_of_a_dropped_column_should_be_kept_apart_from_its_values()
+    {
+        using var site = OpenSite();
+        site.Write(Records.Insert("k", ("n", 5)));
+        var received = site.Engine.Positions;
+        site.Write(Records.Update("k", ("n", Records.Add(1))));
+        site.Write(Records.Update("k", ("n", Records.Add(2))));
+
+        DropColumn(site, received);
+        Assert.Equal(["id=k n (increment)=3"], SavedRows(site));
+
+        site.Receive(new NodeName("other"), site.Now + 100, 0, Records.Patch("k", ("n", 7)));
+        Assert.Equal(["id=k n=7"], SavedRows(site));
+    }
+
     public void Dispose() => _node.Dispose();
+
+    private static List<string> SavedRows(TestDatabase node)
+    {
+        using var view = node.Engine.OpenView(node.Now);
+        var saved = Assert.Single(view.Catalog.Tables.Values, table => DisplacedTables.SavedFrom(table) is not null);
+        using var records = view.Scan(saved);
+        List<string> rows = [];
+        while (records.MoveNext())
+        {
+            var record = records.Current.Record;
+            rows.Add(Records.Text(RecordBuilder.Only(record, name => saved.Find(name) is not null && HasValue(record, name), new ShapeCache())));
+        }
+
+        return rows;
+
+        static bool HasValue(EncodedRecord record, string name) => !StoredValues.IsNull(StoredValues.In(record, name));
+    }
+
+    /// <summary>A second node, which has a table with local constraints.</summary>
+    private TestDatabase OpenSite()
+    {
+        var site = new TestDatabase(withTable: false, self: new NodeName("site")) { Now = _node.Now };
+        var table = Declaring.Table("dogs", "store", "n") with { Placement = TablePlacement.Ordinary with { LocalConstraints = true } };
+        DeclareFor(site, schema => schema.With(table), _node.Engine.Positions);
+        site.Now = _node.Now += 10;
+        return site;
+    }
+
+    private void DropColumn(TestDatabase site, ReplicationPositions received)
+    {
+        var drop = new ColumnDrop(_node.Name.Value, 0, ReceivedVersions.Of(received).ToText());
+        DeclareFor(site, schema => schema.With(schema.Table("dogs")! with { ColumnDrop = drop }).DropColumn("dogs", "n"), received);
+    }
+
+    private void DeclareFor(TestDatabase site, Func<DatabaseSchema, DatabaseSchema> change, ReplicationPositions received)
+    {
+        var previous = _raft.Last.Version;
+        Declare(change, received);
+        foreach (var request in _raft.Decision!.CommitsFor(site.Engine.Catalog, previous)!) site.Commit<CommitResult.Applied>(request);
+    }
 
     private ReceivedVersions WriteToDeclaredTable(int unseen)
     {

@@ -30,6 +30,16 @@ public sealed class CopyCoordinationSpecs
         Assert.Contains(new CoordinationEffect.Yield(1), streaming.Asked(2, copy: true).Effects);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void The_source_of_a_copy_should_relay_for_a_peer_that_was_lost_while_it_waited(bool isLostDuringCopy)
+    {
+        var copying = Two.Asked(1, copy: false).State.Asked(2, copy: true).State;
+
+        var effects = isLostDuringCopy ? copying.Left(1).State.CopyEnded(2).Effects : copying.CopyEnded(2).State.Left(1).Effects;
+
+        Assert.Empty(Assert.Single(effects.OfType<CoordinationEffect.Direct>()).Others);
+    }
+
     [Fact]
     public void A_source_that_dies_should_leave_its_turn_to_the_next()
     {

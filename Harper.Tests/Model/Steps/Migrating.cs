@@ -40,11 +40,11 @@ internal sealed record Ledger(string? Name, string Column, int[] Values)
 internal enum Migration { RenameTable, RenameColumn, Retype, ReplaceColumn, Index, Truncate, Drop }
 
 /// <summary>One transaction that creates or changes the ledger, and adds a row under the new schema.</summary>
-internal sealed record Migrate(char Node, Migration Kind, bool RollsBack) : StepAt(Node)
+internal sealed record MigrateSchema(char Node, Migration Kind, bool RollsBack) : StepAt(Node)
 {
     public override bool NeedsMajority => true;
 
-    public static Migrate Draw(Dice dice) => new(dice.Node(), dice.Pick(Enum.GetValues<Migration>()), dice.OneIn(5));
+    public static MigrateSchema Draw(Dice dice) => new(dice.Node(), dice.Pick(Enum.GetValues<Migration>()), dice.OneIn(5));
 
     public static async Task TidyAsync(RealNode node)
     {

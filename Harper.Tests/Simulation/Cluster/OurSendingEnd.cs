@@ -29,6 +29,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     private IDisposable? _hold;
     private bool _endsCopy;
     private double? _readTo;
+    private double _chunkReadAt;
 
     /// <summary>The node's count of commits when the pump last found nothing to do.</summary>
     private long _idleAt = -1;
@@ -111,6 +112,12 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     private bool Read()
     {
         if (_idleAt == node.Commits && _supplied is null && _rounds?.Patience != TimeSpan.Zero) return false;
+        if (State is { Phase: SendingPhase.Copying })
+        {
+            if (session.Network.Time < _chunkReadAt + session.Network.CopyPauseMs) return false;
+            _chunkReadAt = session.Network.Time;
+        }
+
         if (_rounds is { Crossed: null } && node.HasCommits)
         {
             node.CommitSome(int.MaxValue);
@@ -190,6 +197,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     private void Start(SendPlan plan, CopyPlan? copy)
     {
         Streams++;
+        if (session.Network.Trace is not null) session.Network.Note($"{session} is sent {TracedState.Text((object?)copy ?? plan)}");
         _outgoing.BeginStream();
         var work = new SubscriptionWork(plan, copy, State!.Kind, State.Named);
         var source = new SubscriptionSource(node.Self, node, _outgoing, session.Network.Connections, Ticks)

@@ -39,12 +39,12 @@ internal static class ReplicationTrace
             + string.Join(", ", remote.Transaction.Changes.Select(change => Text(change))),
         CommitRequest.CopyChunk chunk => $"chunk of {chunk.Cursor.Source}: "
             + string.Join(", ", chunk.Changes.Select(each => $"{Text(each.Change)} {Text(each.Stamp)}"))
-            + $" {(chunk.IsStart ? "start" : "")} {chunk.EmptyTable}",
+            + $" {(chunk.IsStart ? $"start {TracedState.Text(chunk.Cursor)}" : "")} {chunk.EmptyTable}",
         CommitRequest.CopyComplete complete => $"copy of {complete.Cursor.Source} complete, with {complete.Cursor.Copied} tables: "
             + string.Join(' ', complete.Cursor.Vector.Select(pair => $"{pair.Key}:{pair.Value - Start:0.###}")),
         CommitRequest.FilteredRows rows => $"rows of {rows.Via}: "
             + string.Join(", ", rows.Changes.Select(each => $"{(each.Leaves ? "leaves " : "")}{Text(each.Copied.Change)} {Text(each.Copied.Stamp)}"))
-            + $" {rows.Sweep?.Range} {rows.Sweep?.IsGiven}",
+            + $" {TracedState.Text(rows.Sweep)}",
         CommitRequest.Local local => "local "
             + string.Join(", ", local.Writes.Select(write => $"{write.Mode} {write.Table} {Text(write.Key)} {Records.Text(write.Value)}")),
         CommitRequest.Schema schema => string.Join(", ", schema.Edits.Select(edit => edit switch

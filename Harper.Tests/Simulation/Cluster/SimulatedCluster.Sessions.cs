@@ -21,6 +21,9 @@ internal sealed partial class SimulatedCluster
     /// <summary>A stream sends message by message, so that what it had read is lost when it is stopped.</summary>
     public bool SendsSingly { get; }
 
+    /// <summary>The time between two chunks of a full copy.</summary>
+    public int CopyPauseMs { get; set; }
+
     public ConnectionSettings Connections { get; }
 
     public bool IsPartitioned => _down.Count > 0;

@@ -24,7 +24,7 @@ internal sealed partial class SimulatedCluster
         Chance = new Random(Setup.Seed);
         Calls = new SimulatedCalls(this);
         SendsSingly = setup?.Pick("singly", true, false) ?? true;
-        var scale = setup?.Pick("messages", 1, 1, 4, 50) ?? 1;
+        var scale = setup?.Vary("smallest messages", setup.Pick("messages", 1, 1, 4, 50), 1) ?? 1;
         Connections = ConnectionSettings.Default with
         {
             StretchBytes = 200 * scale,
@@ -57,8 +57,10 @@ internal sealed partial class SimulatedCluster
 
     public ImmutableHashSet<NodeName> Removed { get; private set; } = [];
 
-    /// <summary>A node has lost stored writes since the last recovery, or is gone with them.</summary>
-    public bool HasLostFiles { get; set; }
+    /// <summary>For each time since the last recovery, the node that has lost stored writes, or is gone with them.</summary>
+    public List<NodeName> FileLosses { get; } = [];
+
+    public bool HasLostFiles => FileLosses.Count > 0;
 
     /// <summary>How often each rare branch was reached.</summary>
     public Dictionary<Branch, int> Reached { get; } = [];
@@ -157,12 +159,28 @@ internal sealed partial class SimulatedCluster
     /// <summary>What a core node or a leaf knows of the others.</summary>
     public MembershipSnapshot MembershipOf(SimulatedNode node)
     {
-        var records = new NodeRecords([.. Nodes.Where(member => member.Role <= NodeRole.Leaf).Select(RecordOf)], [], []);
+        var lastRole = Setup.Has(Feature.Sites) ? NodeRole.Edge : NodeRole.Leaf;
+        var records = new NodeRecords([.. Nodes.Where(member => member.Role <= lastRole).Select(RecordOf)], [], []);
         var plan = DialPlanner.Plan(SettingsOf(node), records, RouteList.Empty, [new(DatabaseName.Data, []), new(DatabaseName.System, [])]);
+        foreach (var other in Nodes.Where(other => (node.Filter ?? other.Filter) is not null))
+        {
+            if (plan.Find(other.Self) is not { IsFar: false } peer) continue;
+            plan = plan with { Peers = plan.Peers.SetItem(other.Self, peer with { Links = peer.Links.SetItem(DatabaseName.Data, EdgeLink(node, other)) }) };
+        }
+
         return new MembershipSnapshot(SettingsOf(node), records, RouteList.Empty, plan);
     }
 
     public override string ToString() => $"{Topology}\n{string.Join('\n', Sessions)}\n{LastNotes}";
+
+    /// <summary>Stands for <c>EdgeLinks</c>, which reads the filters from node records.</summary>
+    private static DatabaseLink EdgeLink(SimulatedNode node, SimulatedNode other)
+    {
+        if (!node.Hubs.Contains(other) && !other.Hubs.Contains(node)) return new(DatabaseName.Data, TableFilter.None, TableFilter.None) { IsApart = true };
+        var filter = (node.Filter ?? other.Filter)!;
+        var whole = TableFilter.AllBut(filter.Tables);
+        return new(DatabaseName.Data, whole, whole) { Rows = new(filter, TableFilter.All, TableFilter.All) };
+    }
 
     private static MembershipSettings SettingsOf(SimulatedMember member) => new()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Actors.Commit;
 using Harper.Actors.Databases;
 using Harper.Actors.Postgres;
 using Harper.Core.Agreement;
@@ -35,6 +36,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     {
         _world = world;
         _settings = EngineSettings.Default with { Sync = sync };
+        if (WritesCounterRuns) _settings = _settings with { PeersReadCounterRuns = () => true, HotIncrements = 1 };
         if (world.Setup.Has(Feature.RecreatedTables)) _settings = _settings with { MaxClockAheadMs = RecreationWorkload.ClocksApartMs };
         if (world.Setup.Has(Feature.Sql))
             _settings = _settings with { Dialect = PgExpressionDialect.Instance, BuildsIndexesInSlices = world.Setup.Pick("slices", true, true, false) };
@@ -65,6 +67,8 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
 
     /// <summary>It was a member at the last recovery.</summary>
     public bool IsEstablished { get; set; }
+
+    public bool WritesCounterRuns => _world.Setup.Has(Feature.CounterRuns);
 
     public bool IsDraining { get; set; }
 
@@ -108,6 +112,12 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     public DirectStreams Streams { get; private set; } = new();
 
     DirectStreams IDatabaseHandle.Streams => Streams;
+
+    /// <summary>It never holds writes. A restarted node stays unconfirmed until the next recovery.</summary>
+    public LocalWriteGate? LocalWrites { get; set; }
+
+    /// <summary>It shows changes whose clients wait for a deferred sync.</summary>
+    public bool OwesAnswers => _unanswered.Count > 0;
 
     public bool HasCommits => _commits.Count > 0 || _unanswered.Count > 0;
 
@@ -199,10 +209,14 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         if (group.Count == 0 && _unanswered.Count == 0) return;
         _synced = SafeCommits;
         var (engine, requests) = ((IDatabaseEngine)Engine, group.ConvertAll(each => each.Request));
+        var (wasSafe, head, unsynced) = (_synced == Commits, Engine.Positions.Head, Unsynced);
         var outcome = Write(requests);
         _world.Observe(Engine.Positions.Head);
         Commits++;
-        if (Disk.Files.Unsynced == 0) _synced = Commits;
+
+        // A draft writes only the entries of an uncommitted index, and a duplicate writes nothing.
+        var storedNothing = Engine.Positions.Head == head && (Unsynced == unsynced || requests.Exists(request => request is CommitRequest.Draft));
+        if (Unsynced == 0 || (wasSafe && storedNothing)) _synced = Commits;
         _unanswered.AddRange(group.Select((each, place) => (each.Request, each.Answer, outcome.Results[place])));
         _unlogged.AddRange(outcome.Logged);
         if (engine.Unsynced is not null && RefusesWrites is null) return;
@@ -259,13 +273,14 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     public bool WasRepaired { get; private set; }
 
     /// <summary>Loses some rows, and starts with what the repair of its files can save.</summary>
-    public void Corrupt()
+    /// <param name="crashes">It restarts once more after the repair, and so forgets the repair's report.</param>
+    public void Corrupt(bool crashes)
     {
         WasRepaired = true;
         var lost = Disk.LoseRows(_world.Chance);
         var report = DatabaseMending.Mend(Disk.Files, Name, Self, _world.NextGuid, [], [], [lost]);
         SetBack(Backup());
-        if (report.NeedsRows) Commit(new CommitRequest.Positions([new PositionUpdate.RowsLost()]));
+        if (report.NeedsRows && !crashes) Commit(new CommitRequest.Positions([new PositionUpdate.RowsLost()]));
     }
 
     public string? RefusesWrites { get; private set; }

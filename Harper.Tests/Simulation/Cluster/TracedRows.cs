@@ -2,7 +2,7 @@ using Harper.Core.Records;
 
 namespace Harper.Tests.Simulation;
 
-/// <summary>Adds to a trace how each commit has changed the stored rows of one node, with their stamps.</summary>
+/// <summary>Adds to a trace how each commit has changed the positions of one node, and its stored rows with their stamps.</summary>
 internal sealed class TracedRows
 {
     private Dictionary<string, string> _rows = [];
@@ -25,6 +25,9 @@ internal sealed class TracedRows
             while (cursor.MoveNext()) rows[$"{table.Name} {ReplicationTrace.Text(cursor.Key)}"] = Text(cursor.Row);
         }
 
+        foreach (var (name, text) in TracedState.Fields(node.Engine.Positions))
+            if (name is not ("Head" or "Through" or "Copy" or "Run" or "SeenRuns" or "UnorderedTo")) rows[$"position {name}"] = text;
+        rows["quarantine"] = $"{node.Engine.Counts.QuarantinedTransactions}";
         return rows;
     }
 

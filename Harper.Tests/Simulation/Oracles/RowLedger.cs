@@ -4,6 +4,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Routing;
+using Harper.Core.Transactions;
 
 namespace Harper.Tests.Simulation;
 
@@ -19,13 +20,27 @@ internal sealed class RowLedger(TableName table)
 
     public IEnumerable<RecordKey> Keys => _entries.Keys;
 
+    public IEnumerable<Stamp> CertainStamps =>
+        _entries.Values.SelectMany(entries => entries).Where(entry => !entry.IsInDoubt).Select(entry => entry.Stamp);
+
     /// <summary>Queues a transaction at a node's writer, and describes it.</summary>
     /// <param name="isInDoubt">The client knows that a hub may still reject it.</param>
     public string Send(SimulatedNode node, List<ClientWrite> writes, bool isInDoubt = false)
     {
-        var request = new CommitRequest.Local([.. writes.Select(write => write.To(table))], "client");
-        node.Enqueue(request, result => Add(writes, result as CommitResult.Written, isInDoubt));
-        return Describe(node, writes);
+        Enqueue(writes);
+        var increments = writes.Where(write => node.WritesCounterRuns && write.Values is [.., ("+c", _)])
+            .Select(write => new ClientWrite(write.Key, WriteMode.Update, ("+c", 1))).ToList();
+        if (increments is []) return Describe(node, writes);
+
+        // A run leaves out an increment only if it has at least three.
+        for (var i = 0; i < 3; i++) Enqueue(increments);
+        return $"{Describe(node, writes)}, and then adds 1 three times";
+
+        void Enqueue(List<ClientWrite> transaction)
+        {
+            var request = new CommitRequest.Local([.. transaction.Select(write => write.To(table))], "client");
+            node.Enqueue(request, result => Add(transaction, result as CommitResult.Written, isInDoubt));
+        }
     }
 
     public string Describe(SimulatedMember node, List<ClientWrite> writes) => $"{node} writes {table}: {string.Join(", ", writes)}";
@@ -66,9 +81,12 @@ internal sealed class RowLedger(TableName table)
         return rows.Count == 0 ? null : $"{table} has a row that was never acknowledged\n{node} has {RowText.Join(rows)}";
     }
 
-    public string? FindDifference(SimulatedMember node, RecordKey key, string row)
+    /// <param name="isPromised">Whether a write must count, given its stamp and whether all replicas had it. By default, every write must.</param>
+    public string? FindDifference(SimulatedMember node, RecordKey key, string row, Func<Stamp, bool, bool>? isPromised = null)
     {
         var entries = EntriesOf(key);
+        if (isPromised is not null)
+            entries = entries.ConvertAll(entry => isPromised(entry.Stamp, entry.IsReplicated) ? entry : entry with { IsInDoubt = true });
         var written = entries.SelectMany(entry => entry.Write.Values).Select(value => value.Name.TrimStart('+'));
         foreach (var name in written.Union(row.Split(' ').Select(pair => pair.Split('=')[0])))
         {

@@ -1,16 +1,19 @@
 using Harper.Actors.Consensus;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
+using Harper.Core.Consensus;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
+using Xunit;
 
 namespace Harper.Tests.Simulation;
 
 /// <summary>
 /// Stands in for the Raft library, with its guarantees and no more: one log, which grows only while the latest leader reaches a majority.
 /// An election commits any prefix of the entries in flight, and the former leader finds out later.
+/// With <see cref="Feature.RaftLogs"/>, the entries that each voter has stored decide both.
 /// </summary>
 internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster)
 {
@@ -20,6 +23,9 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
 
     private readonly List<SimulatedVoter> _voters = [];
     private readonly List<ReadOnlyMemory<byte>> _log = [];
+
+    /// <summary>Beside slow voters, proposals pile up into batches.</summary>
+    private readonly int _slowness = cluster.Setup.Vary("Raft slowness", 1, 1, 3);
 
     public override IEnumerable<StepSource> Steps =>
         [new(StepKind.Elect, 3, Elect, Feature.Partitions | Feature.Crashes), new(StepKind.CompactRaftLog, 4, Compact, Feature.Trim)];
@@ -38,7 +44,9 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
 
     public override void Move()
     {
+        if (_slowness > 1 && Chance.Next(_slowness) > 0) return;
         var voter = Any(_voters);
+        Store(voter);
         if (Chance.Next(3) == 0) Replicate(voter);
         else voter.Step();
     }
@@ -46,7 +54,7 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
     public override bool Advance()
     {
         var moved = false;
-        foreach (var voter in _voters) moved |= Replicate(voter) | voter.Step();
+        foreach (var voter in _voters) moved |= Store(voter) | Replicate(voter) | voter.Step();
         return moved;
     }
 
@@ -60,6 +68,11 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
         }
 
         if (Current is not { IsLeading: true } || !HasMajority(Current.Leader)) Elect();
+    }
+
+    public override void Close()
+    {
+        foreach (var voter in _voters) _ = voter.Log?.DisposeAsync().AsTask();
     }
 
     public override string? FindDifference()
@@ -123,11 +136,36 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
 
     private bool HasMajority(SimulatedVoter leader) => 2 * _voters.Count(voter => Reaches(leader.Node, voter.Node)) > _voters.Count;
 
+    private List<SimulatedVoter> ElectorsOf(SimulatedVoter candidate) =>
+        _voters.FindAll(voter => Reaches(candidate.Node, voter.Node) && voter.Log?.IsNewerThan(candidate.Log!) != true);
+
+    /// <summary>A voter stores the next entry that the leader has for it. The leader stores an entry before it sends it.</summary>
+    private bool Store(SimulatedVoter voter)
+    {
+        if (voter.Log is not { } log || Current is not { IsLeading: true, Leader: var leader } term || !Reaches(leader.Node, voter.Node)) return false;
+        var stored = log.Entries.Count;
+        if (log.Term != term.Number) log.Follow(term.Number, _log);
+        else if (stored < leader.Log!.Entries.Count) log.Append(leader.Log.Entries[stored]);
+        else if (voter == leader && !term.IsIdle && term.UncommittedEntries.Skip(stored - _log.Count).ToList() is [var next, ..]) log.Append(next);
+        else return false;
+        return true;
+    }
+
+    private bool MayCommit(SimulatedTerm term)
+    {
+        if (term.Leader.Log is not { } own || !term.AwaitsStorage) return true;
+        FollowerProgress[] followers = [.. _voters.Where(voter => voter != term.Leader).Select(voter => voter.Log!.Progress)];
+        if (QuickMajority.StoredByMajority(followers, term.Number, own.Entries.Count) <= _log.Count) return false;
+        var holders = _voters.Count(voter => voter.Log!.Term == term.Number && voter.Log.Entries.Count > _log.Count);
+        Assert.True(2 * holders > _voters.Count, "A Raft entry commits before a majority has stored it");
+        return true;
+    }
+
     /// <summary>The leader commits its next entry, or a follower learns of one.</summary>
     private bool Replicate(SimulatedVoter voter)
     {
         if (Current is not { IsLeading: true, Leader: var leader } term) return false;
-        if (voter == leader) return !term.IsIdle && HasMajority(leader) && term.CommitNext(_log);
+        if (voter == leader) return !term.IsIdle && HasMajority(leader) && MayCommit(term) && term.CommitNext(_log);
         if (voter.Applied == _log.Count || !Reaches(leader.Node, voter.Node)) return false;
         voter.Term?.End();
         if (voter.Applied < leader.Snapshot.Index) voter.Install(leader.Snapshot);
@@ -137,14 +175,18 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
 
     private string? Elect()
     {
-        if (_voters.FindAll(HasMajority) is not [_, ..] candidates) return null;
+        if (_voters.FindAll(voter => 2 * ElectorsOf(voter).Count > _voters.Count) is not [_, ..] candidates) return null;
         var winner = Any(candidates);
         var inFlight = Current?.UncommittedEntries ?? [];
-        var kept = Chance.Next(inFlight.Count + 1);
+        var kept = winner.Log is { } stored ? stored.Entries.Count - _log.Count : Chance.Next(inFlight.Count + 1);
+        if (kept < 0) Assert.Fail($"A new leader lacks a committed Raft entry\n{winner.Node}");
+        if (kept > 0) Cluster.Reach(Branch.UncommittedEntryKept);
         _log.AddRange(inFlight.Take(kept));
+        var number = (Current?.Number ?? 0) + 1;
+        foreach (var elector in ElectorsOf(winner)) elector.Log?.Follow(number, _log);
         winner.Term?.End();
         while (winner.Applied < _log.Count) winner.Take(Decision.Read(_log[winner.Applied]));
-        Current = winner.Term = new SimulatedTerm(Cluster, winner, (Current?.Number ?? 0) + 1);
+        Current = winner.Term = new SimulatedTerm(Cluster, winner, number);
         Cluster.Note($"{winner.Node} leads");
         return $"{winner.Node} is elected, with {kept} of {inFlight.Count} uncommitted entries";
     }

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Harper.Tests.Simulation;
 
-/// <summary>Stands for <c>TablesMachine</c>, which passes requests to the lock table, the commit state machine and the intent resolver.</summary>
+/// <summary>Stands for <c>LeaderTerm</c>, which passes requests to the lock table, the commit state machine and the intent resolver.</summary>
 internal sealed partial class SimulatedTerm
 {
     private IntentResolver Intents => field ??= new(Locks, ResolveAsync, NullLogger.Instance, _ended.Token, _ended.Token) { Start = work => work() };

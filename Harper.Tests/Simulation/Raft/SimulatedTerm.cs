@@ -39,6 +39,9 @@ internal sealed partial class SimulatedTerm(SimulatedCluster cluster, SimulatedV
 
     public bool IsIdle => _inFlight.Count == 0;
 
+    /// <summary>The oldest item in flight is an entry, which a majority must store first.</summary>
+    public bool AwaitsStorage => _inFlight.TryPeek(out var oldest) && oldest.Entry is not null;
+
     public List<ReadOnlyMemory<byte>> UncommittedEntries => [.. _inFlight.Select(item => item.Entry).OfType<Decision>().Select(entry => entry.Bytes)];
 
     private DecidedChanges Decided => leader.Machine.Decided;

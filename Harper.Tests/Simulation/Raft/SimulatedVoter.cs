@@ -26,6 +26,9 @@ internal sealed class SimulatedVoter(SimulatedCluster cluster, SimulatedNode nod
 
     public RaftSnapshot Snapshot { get; private set; } = new(0, []);
 
+    /// <summary>Null without <see cref="Feature.RaftLogs"/>.</summary>
+    public SimulatedRaftLog? Log { get; } = cluster.Setup.Has(Feature.RaftLogs) ? new() : null;
+
     public CommitResult Commit(IReadOnlyList<CommitRequest> requests)
     {
         foreach (var request in requests.SkipLast(1)) node.Enqueue(request, _ => { });
@@ -76,6 +79,7 @@ internal sealed class SimulatedVoter(SimulatedCluster cluster, SimulatedNode nod
     public void Restart()
     {
         Term?.End();
+        Log?.LosePower();
         Machine = NewMachine(cluster.Setup);
         Install(Snapshot);
     }

@@ -6,15 +6,17 @@ namespace Harper.Tests.Simulation;
 /// <summary>Says which features a seed may combine. Each exclusion is a gap in the coverage, so it states its reason.</summary>
 internal static class Combinations
 {
-    public const Feature Raft = Ddl | ListAppend | EventualDdl | Feature.EventualUpdates | Feature.Sql;
+    public const Feature Raft = Ddl | ListAppend | EventualDdl | Feature.EventualUpdates | Feature.Sql | UniqueAttribute;
     public const Feature HarperNodes = Harper4 | Harper5;
     public const Feature Attached = Leaves | Feature.Edges | Receivers | Chains;
     public const Feature Sharding = Sharded | FullySharded;
     public const Feature Copies = Trim | Resync | Join;
     public const Feature OlderFiles = Restore | DiskRollback | Corruption;
     public const Feature DataLoss = OlderFiles | NodeLoss | AsyncDurability;
+    public const Feature Tables = Eventual | Expiry | RecreatedTables | Feature.Messages | Raft | Sharding | HarperNodes;
 
-    private const Feature Tables = Eventual | Expiry | RecreatedTables | Feature.Messages | Raft | Sharding | HarperNodes;
+    /// <summary>These take no part in the first draw, so that older seeds keep their other features.</summary>
+    private const Feature Later = Feature.Sql | ActiveActive | Feature.Sites | Feature.Publications | CounterRuns | RaftLogs | Swarm | UniqueAttribute;
     private const Feature Rules = SingleReplica | ShardByValue | GeoPinned | HotCounter;
     private const Feature Network = Partitions | Stalls | Crashes;
 
@@ -23,6 +25,7 @@ internal static class Combinations
         (LargeTransactions, Ddl), (ShardedDdl, EventualDdl), (SingleReplica, Sharding), (TableFilters, Eventual),
         (ShardByValue | GeoPinned | HotCounter | GuardedShards, FullySharded), (GuardedShards | FilterChanges, Feature.Edges),
         (OldRelease, Feature.Messages | FullySharded), (CopiesAtRest, HarperNodes), (RowLocks | ReadLeases, ListAppend),
+        (ActiveActive | Feature.Publications, Feature.Sql), (Feature.Sites, ActiveActive), (RaftLogs, Raft),
     ];
 
     private static readonly Func<Setup, bool>[] Exclusions =
@@ -30,6 +33,7 @@ internal static class Combinations
         // The product refuses these.
         Apart(LargeTransactions, Feature.Edges),
         Apart(Raft, TableFilters | Line),
+        Apart(CounterRuns, OldRelease),
 
         // The product documents a loss for these.
         Apart(SingleReplica, NodeLoss),
@@ -63,9 +67,10 @@ internal static class Combinations
         Array.TrueForAll(Requirements, rule => !setup.Has(rule.Any) || setup.Has(rule.NeedsOneOf))
         && !Array.Exists(Exclusions, excludes => excludes(setup));
 
+    /// <summary>Chooses many features at once.</summary>
     public static Feature Draw(Random random)
     {
-        var wanted = Array.FindAll(Enum.GetValues<Feature>(), feature => feature != Feature.Sql && random.Next(100) < PercentOf(feature));
+        var wanted = Array.FindAll(Enum.GetValues<Feature>(), feature => (feature & Later) == 0 && random.Next(100) < PercentOf(feature));
         random.Shuffle(wanted);
 
         // Tables come first, or the many faults would crowd them out. The last pass adds what depends on a later feature.
@@ -73,14 +78,17 @@ internal static class Combinations
         chosen = wanted.Concat(wanted).Aggregate(chosen == None ? Eventual : chosen, Add);
 
         // SQL comes last, so that a seed has the same other features with and without it.
-        return random.Next(100) < PercentOf(Feature.Sql) ? Add(chosen, Feature.Sql) : chosen;
-
-        static Feature Add(Feature chosen, Feature next) => Allows(new Setup(0, chosen | next)) ? chosen | next : chosen;
+        if (random.Next(100) < PercentOf(Feature.Sql)) chosen = Add(chosen, Feature.Sql);
+        if (random.Next(2) == 0) chosen = Add(chosen, ActiveActive);
+        if (random.Next(2) == 0) chosen = Add(chosen, Feature.Publications);
+        if (random.Next(3) == 0) chosen = Add(chosen, CounterRuns);
+        return Add(chosen, Feature.Sites);
     }
 
-    private static Func<Setup, bool> Apart(Feature some, Feature others) => setup => setup.Has(some) && setup.Has(others);
+    /// <summary>Adds a feature unless that is excluded.</summary>
+    public static Feature Add(Feature chosen, Feature next) => Allows(new Setup(0, chosen | next)) ? chosen | next : chosen;
 
-    private static int PercentOf(Feature feature) => feature switch
+    public static int PercentOf(Feature feature) => feature switch
     {
         None => 0,
         Sharded or RecreatedTables or Feature.Messages or Receivers or Chains or Harper4 or Harper5 or Line => 5,
@@ -89,4 +97,6 @@ internal static class Combinations
         Ddl or Join or Feature.Snapshots or CopiesAtRest or FilterChanges or RowLocks => 40,
         _ => Rules.HasFlag(feature) ? 30 : 22,
     };
+
+    private static Func<Setup, bool> Apart(Feature some, Feature others) => setup => setup.Has(some) && setup.Has(others);
 }

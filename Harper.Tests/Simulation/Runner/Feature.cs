@@ -74,9 +74,30 @@ public enum Feature : long
     RowLocks = 1L << 48,
     ReadLeases = 1L << 49,
 
+    /// <summary>A counter is hot from its second unsettled increment.</summary>
+    CounterRuns = 1L << 50,
+
     /// <summary>PostgreSQL sessions on tables of their own.</summary>
     Sql = 1L << 55,
 
     /// <summary>Updates, increments and deletes in an eventually consistent table that SQL has declared.</summary>
     EventualUpdates = 1L << 56,
+
+    /// <summary>Each voter stores its own Raft log, from which commits and elections follow.</summary>
+    RaftLogs = 1L << 57,
+
+    /// <summary>The PostgreSQL sessions also use tables with local constraints.</summary>
+    ActiveActive = 1L << 58,
+
+    /// <summary>With local constraints, edges sell too, and all nodes reserve keys ahead and look for violations.</summary>
+    Sites = 1L << 59,
+
+    /// <summary>The steps come in episodes, and the seed also varies sizes and speeds. See <see cref="Swarming"/>.</summary>
+    Swarm = 1L << 60,
+
+    /// <summary>Concurrent writes to a strongly consistent table with a unique attribute.</summary>
+    UniqueAttribute = 1L << 61,
+
+    /// <summary>Replication slots follow the SQL tables.</summary>
+    Publications = 1L << 62,
 }

@@ -44,7 +44,7 @@ internal sealed partial class History
         LoweredThresholds.Use(setup);
         var history = new History(setup, trace);
         history.Failure = Xunit.Record.Exception(() => history.Run(script));
-        history.Cluster.Find<SqlWorkload>()?.Close();
+        history.Cluster.Workloads.ForEach(workload => workload.Close());
         LoweredThresholds.Use(null);
         SynchronizationContext.SetSynchronizationContext(context);
         return history;
@@ -53,6 +53,12 @@ internal sealed partial class History
     /// <summary>Runs random steps. The seed makes some kinds more frequent than usual.</summary>
     public void Run(int count)
     {
+        if (Setup.Has(Feature.Swarm))
+        {
+            foreach (var step in Swarming.DrawSteps(Setup, _sources.Values, _generator).Take(count)) Run(step);
+            return;
+        }
+
         var kinds = _sources.Values
             .SelectMany(source => Enumerable.Repeat(source.Kind, source.Weight * Setup.Pick($"{source.Kind}", 1, 1, 3))).ToArray();
         for (var i = 0; i < count; i++) Run(new Step(kinds[_generator.Next(kinds.Length)], _generator.Next()));
@@ -96,7 +102,7 @@ internal sealed partial class History
         if (text is not null) Cluster.Note($"STEP {text}");
 
         Cluster.Chance = scheduling;
-        Cluster.Move(scheduling.Next(Setup.Pace * Cluster.Links.Count));
+        Cluster.Move(step.IsInBurst ? 0 : scheduling.Next(Setup.Pace * Cluster.Links.Count));
         Cluster.Workloads.ForEach(workload => workload.CheckStep());
     }
 }

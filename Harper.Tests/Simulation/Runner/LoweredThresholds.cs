@@ -19,7 +19,7 @@ internal sealed class LoweredThresholds : IThresholdTrial
     {
         Thresholds.Trial ??= new LoweredThresholds();
         _values = setup?.Has(Feature.SmallThresholds) == true
-            ? Lowered.ToDictionary(threshold => threshold, threshold => setup.Pick<int?>($"{threshold}", 2, 5, null))
+            ? Lowered.ToDictionary(threshold => threshold, threshold => Draw(setup, threshold))
             : null;
     }
 
@@ -28,4 +28,6 @@ internal sealed class LoweredThresholds : IThresholdTrial
     public void Crossed(Threshold threshold)
     {
     }
+
+    private static int? Draw(Setup setup, Threshold threshold) => setup.Vary<int?>("lowest thresholds", setup.Pick<int?>($"{threshold}", 2, 5, null), 2);
 }

@@ -22,7 +22,7 @@ internal static class Recovery
         {
             var waited = cluster.Time - began;
             if (waited > DeadlineMs) Fail(cluster, problem);
-            if (mayVerify && waited > BeforeVerifyMs)
+            if (mayVerify && waited > BeforeVerifyMs && !MustReplicateFirst(cluster))
             {
                 mayVerify = false;
                 cluster.Reach(Branch.NeededVerify);
@@ -39,7 +39,7 @@ internal static class Recovery
             (node.HasLostFiles, node.IsEstablished) = (false, true);
         }
 
-        cluster.HasLostFiles = false;
+        cluster.FileLosses.Clear();
         cluster.Workloads.ForEach(workload => workload.Recovered());
         cluster.Calls.AreLossy = cluster.Setup.Has(Feature.Partitions);
     }
@@ -66,6 +66,10 @@ internal static class Recovery
             ? $"A replica stays incomplete\n{incomplete}"
             : null;
     }
+
+    /// <summary>After a single loss, replication alone must spread what an intact node had (rule 16). A repair would hide that it does not.</summary>
+    private static bool MustReplicateFirst(SimulatedCluster cluster) =>
+        cluster.Setup.Has(Feature.Swarm) && cluster.FileLosses.Count == 1 && cluster.Find<EventualWorkload>()?.FindWrongRow() is not null;
 
     private static string? FindProblem(SimulatedCluster cluster)
     {

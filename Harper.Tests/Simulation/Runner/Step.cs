@@ -61,10 +61,19 @@ internal enum StepKind
     UpdateDeclared,
     RunSql,
     ChangeSqlSchema,
+    RunLocalSql,
+    MigrateLocalSql,
+    ReadSlot,
+    IsolateOneWay,
+    WriteUnique,
 }
 
 /// <summary>A step draws its node and its values from its own seed, so it stays the same when the shrinker removes other steps.</summary>
-internal readonly record struct Step(StepKind Kind, int Seed);
+internal readonly record struct Step(StepKind Kind, int Seed)
+{
+    /// <summary>The next step follows before any message travels.</summary>
+    public bool IsInBurst { get; init; }
+}
 
 /// <param name="Weight">Its relative frequency.</param>
 /// <param name="Run">Returns what it did, or null if it was not possible.</param>

@@ -38,7 +38,11 @@ internal abstract class Workload(SimulatedCluster cluster)
         if (setup.Has(Feature.EventualDdl)) yield return new EventualSchemaWorkload(cluster);
         if (setup.Has(Feature.EventualUpdates)) yield return new EventualUpdateWorkload(cluster);
         if (setup.Has(Feature.ListAppend)) yield return new ListAppendWorkload(cluster);
+        if (setup.Has(Feature.UniqueAttribute)) yield return new UniqueWorkload(cluster);
         if (setup.Has(Feature.Sql)) yield return new SqlWorkload(cluster);
+        if (setup.Has(Feature.ActiveActive)) yield return new ActiveActiveWorkload(cluster);
+        if (setup.Has(Feature.Sites)) yield return new SiteWorkload(cluster);
+        if (setup.Has(Feature.Publications)) yield return new PublicationWorkload(cluster);
         if (setup.Has(Feature.Sharded)) yield return new ShardedWorkload(cluster);
         if (setup.Has(Feature.FullySharded)) yield return new ShardReplicas(cluster);
         if (setup.Has(Feature.FullySharded)) yield return new FullyShardedWorkload(cluster);
@@ -83,6 +87,9 @@ internal abstract class Workload(SimulatedCluster cluster)
 
     /// <summary>Checks the whole history, after the last recovery.</summary>
     public virtual void CheckHistory() { }
+
+    /// <summary>Ends its timers and threads, also after a failure.</summary>
+    public virtual void Close() { }
 
     protected static CommitRequest.Schema Creation(TableName table) => new(
         [new SchemaEdit.CreateTable(new TableSpec(table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]))]);

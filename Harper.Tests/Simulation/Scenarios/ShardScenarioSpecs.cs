@@ -1,3 +1,4 @@
+using Harper.Actors.Routing.Keeping;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Residency;
@@ -55,6 +56,47 @@ public sealed class ShardScenarioSpecs
         _cluster.Heal();
         Assert.False(_cluster.MoveUntil(() => Replicas.ReportsLoss, events: 1000));
         ChangeRule(TwoReplicas);
+    });
+
+    [Fact]
+    public void A_node_should_not_count_on_the_deliveries_of_an_origin_that_takes_it_for_lost() => Run(Feature.None, _ =>
+    {
+        var (origin, lost) = (Nodes[0], Nodes[^1]);
+        _cluster.Isolate(lost);
+        Until(() => Replicas.TableOn(origin) is { IsProven: true, Layout.Lost: [_] });
+        Write(origin, Put(0));
+        Until(() => Replicas.TableOn(Nodes[1]).HasDelivered(origin.Self, origin.VersionOf(origin.Self)));
+        Replicas.TableOn(lost).Hear(origin.Self, Replicas.TableOn(origin).Steering.Report());
+        Assert.False(Replicas.TableOn(lost).HasDelivered(origin.Self, origin.VersionOf(origin.Self)));
+    });
+
+    [Fact]
+    public void A_write_that_is_trimmed_during_a_rebalancing_step_should_not_count_as_delivered() => Run(Feature.None, _ =>
+    {
+        var (writer, table) = (Nodes[0], Replicas.TableOn(Nodes[0]));
+        var (routing, peers) = (table.Routing!, Nodes[1..].Select(node => node.Self).ToHashSet());
+        var shift = new KeeperShift(table, routing, new KeeperCursor(routing.Layout.Id, routing.Since, writer.Engine.Positions.Head, []));
+        _cluster.Sessions.ForEach(session => session.StalledUntil = double.MaxValue);
+        Write(writer, [.. Enumerable.Range(100, 20).Select(Put)]);
+
+        shift.Meet(peers);
+        writer.Commit(new CommitRequest.TrimLog(writer.Engine.Positions.Head));
+        _cluster.Calls.Watch(shift.StepAsync(new SlowPath(table, routing, peers, default), table.Table.Database.Engine.NotesOf(table.Table.Definition!)!));
+        Assert.All(table.Delivered.Values, delivered => Assert.True(delivered < writer.VersionOf(writer.Self)));
+    });
+
+    [Fact]
+    public void An_edge_should_count_an_increment_of_the_same_amount_as_one_that_it_has_folded() => Run(Feature.Edges, _ =>
+    {
+        var (edge, increment) = (Nodes[^1], ClientWrite.Of(0, WriteMode.Patch, ("+c", 1)));
+        Write(Nodes[0], ClientWrite.Of(0, WriteMode.Put, ("x", 1)));
+        Write(Nodes[0], increment);
+        Recovery.Run(_cluster);
+        edge.Commit(new CommitRequest.Settle(edge.Engine.Positions.Head));
+        _cluster.Pass(SimulatedCluster.Second);
+        Write(Nodes[0], increment);
+        Recovery.Run(_cluster);
+        Assert.Equal("c=2 x=1", RowText.Of(RowText.Stored(edge, FullyShardedWorkload.Table, increment.Key)));
     });
 
     /// <summary>No hub is a replica of the row, so their logs never show the hidden write.</summary>

@@ -49,6 +49,56 @@ public sealed class SqlScenarioSpecs
         Assert.Equal("40001", Ask(cluster, client, "COMMIT").State);
     });
 
+    [Fact]
+    public void A_large_transaction_whose_cascade_has_missed_a_new_child_should_be_retryable() => Scenario.Run(Feature.Sql, 1, (_, cluster) =>
+    {
+        var server = new SimulatedServer(cluster, cluster.Nodes[0]);
+        using SimulatedConnection client = server.Rent(), other = server.Rent();
+        Ask(cluster, client, "CREATE TABLE p (id int PRIMARY KEY); CREATE TABLE c (id int PRIMARY KEY, p int REFERENCES p ON DELETE CASCADE)");
+        Ask(cluster, client, "INSERT INTO p VALUES (0)");
+        Ask(cluster, client, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT id FROM p");
+        Assert.Equal("INSERT 0 1", Ask(cluster, other, "INSERT INTO c VALUES (1, 0)").Text);
+
+        Assert.Equal("DELETE 1", Ask(cluster, client, "CREATE INDEX ON c (p); DELETE FROM p WHERE id = 0").Text);
+        Assert.Equal("40001", Ask(cluster, client, "INSERT INTO p SELECT generate_series(1, 10100); COMMIT").State);
+        Ask(cluster, client, "ROLLBACK");
+    });
+
+    [Fact]
+    public void After_DDL_a_duplicate_beyond_the_snapshot_should_fail_the_write_that_spills_it() => Scenario.Run(Feature.Sql, 1, (_, cluster) =>
+    {
+        var server = new SimulatedServer(cluster, cluster.Nodes[0]);
+        using SimulatedConnection client = server.Rent(), other = server.Rent();
+        Ask(cluster, client, "CREATE TABLE p (id int PRIMARY KEY, n int); CREATE TABLE c (id int PRIMARY KEY)");
+        Ask(cluster, client, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT id FROM p");
+        Assert.Equal("INSERT 0 1", Ask(cluster, other, "INSERT INTO p VALUES (0, 1)").Text);
+
+        Assert.Equal("INSERT 0 1", Ask(cluster, client, "CREATE INDEX ON p (n); INSERT INTO p VALUES (0, 2)").Text);
+        Assert.Equal("23505", Ask(cluster, client, "INSERT INTO c SELECT generate_series(1, 10100)").State);
+        Assert.Equal("ROLLBACK", Ask(cluster, client, "COMMIT").Text);
+        Assert.Equal("SELECT 1 (1)", Ask(cluster, other, "SELECT n FROM p").ToString());
+    });
+
+    [Theory]
+    [InlineData("REPEATABLE READ", 1, "40001")]
+    [InlineData("SERIALIZABLE", 1, "40001")]
+    [InlineData("REPEATABLE READ", 2, null)]
+    public void A_rewrite_should_fail_only_if_a_written_row_has_changed_since_the_snapshot(string level, int otherId, string? state) =>
+        Scenario.Run(Feature.Sql, 1, (_, cluster) =>
+        {
+            var server = new SimulatedServer(cluster, cluster.Nodes[0]);
+            using SimulatedConnection client = server.Rent(), other = server.Rent();
+            Ask(cluster, client, "CREATE TABLE p (id int PRIMARY KEY, n int); INSERT INTO p VALUES (1, 0), (2, 0)");
+            Ask(cluster, client, $"BEGIN ISOLATION LEVEL {level}; SELECT 1");
+            Assert.Equal("UPDATE 1", Ask(cluster, other, $"UPDATE p SET n = n + 1 WHERE id = {otherId}").Text);
+
+            Ask(cluster, client, "ALTER TABLE p ADD COLUMN a int");
+            Assert.Equal("INSERT 0 1", Ask(cluster, client, "INSERT INTO p VALUES (1, 10) ON CONFLICT (id) DO UPDATE SET n = p.n + 10").Text);
+            Assert.Equal(state, Ask(cluster, client, "ALTER TABLE p ADD COLUMN b int").State);
+            Ask(cluster, client, "COMMIT");
+            Assert.Equal(state is null ? "SELECT 1 (11)" : "SELECT 1 (1)", Ask(cluster, other, "SELECT sum(n) FROM p").ToString());
+        });
+
     private static SqlAnswer Ask(SimulatedCluster cluster, SimulatedConnection connection, string sql)
     {
         var asking = connection.AskAsync(sql, isExtended: false);

@@ -12,6 +12,7 @@ using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Postgres;
+using Harper.Core.Records;
 using Harper.Core.Time;
 using Harper.Host.Sql;
 using Harper.Tests.Support;
@@ -26,14 +27,13 @@ internal sealed class SimulatedServer : IDatabaseDirectory, IClock
 
     private readonly List<SimulatedConnection> _connections = [];
     private readonly SimulatedCluster _cluster;
+    private readonly MembershipView _view;
 
     public SimulatedServer(SimulatedCluster cluster, SimulatedNode node)
     {
         (_cluster, Node, All) = (cluster, node, [node]);
-        var membership = cluster.MembershipOf(node);
-        var view = new MembershipView(membership.Settings);
-        view.Publish(membership);
-        foreach (var peer in membership.Plan.Peers.Keys) view.NoteRelease(peer, ClusterVersion.Own);
+        var view = _view = new MembershipView(cluster.MembershipOf(node).Settings);
+        RefreshMembers();
 
         // These sessions call no operation on another node, and read no sharded table.
         var sharded = new SpreadTables(view, this, new ResidencySettings(), dial: null!);
@@ -49,6 +49,7 @@ internal sealed class SimulatedServer : IDatabaseDirectory, IClock
             RightsOf = _ => () => true,
             Roles = () => [],
             FindUser = _ => SimulatedConnection.Admin,
+            Conflicts = new(this, view, others),
         });
     }
 
@@ -60,6 +61,8 @@ internal sealed class SimulatedServer : IDatabaseDirectory, IClock
 
     /// <summary>Has the exceptions behind internal errors.</summary>
     public CapturedLog Log { get; } = new();
+
+    public AgreedTables Tables => Postgres.Parts.Data.Writes.Agreed!;
 
     public bool HasEnded { get; private set; }
 
@@ -82,6 +85,12 @@ internal sealed class SimulatedServer : IDatabaseDirectory, IClock
         return connection;
     }
 
+    public void RefreshMembers()
+    {
+        _view.Publish(_cluster.MembershipOf(Node));
+        foreach (var peer in _view.Current.Plan.Peers.Keys) _view.NoteRelease(peer, ClusterVersion.Own);
+    }
+
     public void End()
     {
         HasEnded = true;
@@ -98,10 +107,33 @@ internal sealed class SimulatedServer : IDatabaseDirectory, IClock
                 Time = Node.Time,
                 NewId = _cluster.NextGuid,
                 SharedReads = TaskCreationOptions.None,
+                ResumeWaiter = new VirtualTime(_cluster, Node).Queue,
             },
         };
         var tables = new AgreedTables(consensus, this, view, others, all);
         all.Leases = new ReadLeases(all, tables);
+        tables.Barrier.AskPeer = (peer, database, commit, cancellation) =>
+            CallAsync(peer, server => server.Tables.Barrier.AnswerAsync(database, commit, default), seconds: 15, cancellation);
+        tables.Sequences.AskPeer = (peer, _, commit) =>
+            _cluster.Setup.Has(Feature.Sites) ? CallAsync(peer, server => server.RefillAsync(commit), seconds: 3, default) : Task.CompletedTask;
         return tables;
+    }
+
+    private async Task<double> RefillAsync(Stamp commit)
+    {
+        var written = await Tables.Barrier.AnswerAsync(Node.Name, commit, default);
+        await Tables.Sequences.RefillAsync(Node, default);
+        return written;
+    }
+
+    private async Task<double> CallAsync(NodeName peer, Func<SimulatedServer, Task<double>> answer, int seconds, CancellationToken cancellation)
+    {
+        // Hubs forward the operations of their leaves.
+        var from = _cluster.Nodes.Find(node => node.Self == peer) is { } target && !_cluster.Hears(Node, target)
+            ? _cluster.Nodes.Find(hub => _cluster.Hears(Node, hub) && _cluster.Hears(hub, target)) ?? Node : Node;
+        var call = _cluster.Calls.CallAsync(from, peer, node => answer(_cluster.Get<SqlWorkload>().ServerOn(node)));
+        _cluster.Calls.Watch(call);
+        await _cluster.Calls.WaitAsync(() => call.IsCompleted || cancellation.IsCancellationRequested, seconds * SimulatedCluster.Second, Node);
+        return call.IsCompletedSuccessfully ? await call : throw new PeerCallException("no answer");
     }
 }

@@ -9,11 +9,12 @@ namespace Harper.Tests.Simulation;
 internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server, SqlTransaction transaction, Func<int> nextEvent)
 {
     private const string UnknownOutcome = "40003";
+    private const int EndingPauseMs = 600;
 
     /// <summary>A conflict, a deadlock, or a node that cannot reach the leader in time.</summary>
     private static readonly string[] Retryable = ["40001", "40P01", "57P03"];
 
-    private static readonly int[] PausesMs = [0, 0, 5, 30, 30, 300, 2000];
+    private readonly int[] _pausesMs = cluster.Setup.Vary<int[]>("SQL pauses", [0, 0, 5, 30, 30, 300, 2000], [0, 5, 30, 100], [30, 300]);
 
     /// <summary>Some clients never pause, and so overtake the others.</summary>
     private readonly bool _pauses = cluster.Chance.Next(3) > 0;
@@ -60,13 +61,20 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
 
     private async Task EndAsync(SqlEnding ending)
     {
-        if (ending == SqlEnding.Commit) await CommitAsync(new SqlStatement("COMMIT") { Errors = ErrorsOfCommit() });
+        // Meanwhile others run into its locks, or change what it has read.
+        if (cluster.Setup.Has(Feature.Swarm) && _chance.Next(3) == 0) await cluster.Calls.WaitAsync(() => false, EndingPauseMs);
+        if (ending == SqlEnding.Commit) await CommitAsync(new SqlStatement("COMMIT") { Errors = [.. ErrorsOfCommit(), .. transaction.CommitErrors] });
         else if (transaction.Ending == SqlEnding.Disconnect) _connection.Close();
         else await SendAsync(new SqlStatement("ROLLBACK"));
     }
 
     /// <summary>Locks keep constraints from failing this late. The manual names the exception.</summary>
     private string[] ErrorsOfCommit() => transaction.HasSnapshot && transaction.Done.Exists(done => done.Statement is SqlStatement.Ddl) ? ["23505"] : [];
+
+    /// <summary>After DDL, a write is checked only against the snapshot. Only in <c>parent</c> can that hide a duplicate.</summary>
+    private bool HasUncheckedParent() => transaction.HasSnapshot && transaction.Done
+        .SkipWhile(done => done.Statement is not SqlStatement.Ddl)
+        .Any(done => done.UndoneAt is null && done.Statement.Text.Split(' ') is ["INSERT", "INTO", "parent", ..] or ["UPDATE", "parent", ..]);
 
     private async Task<Executed> CommitAsync(SqlStatement statement)
     {
@@ -83,7 +91,7 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
 
     private async Task<Executed> SendAsync(SqlStatement statement)
     {
-        if (_pauses && PausesMs[_chance.Next(PausesMs.Length)] is > 0 and var pause) await cluster.Calls.WaitAsync(() => false, pause);
+        if (_pauses && _pausesMs[_chance.Next(_pausesMs.Length)] is > 0 and var pause) await cluster.Calls.WaitAsync(() => false, pause);
         var began = nextEvent();
         if (cluster.Trace is not null) cluster.Note($"{_connection.Name} {began}: {statement.Text}");
         var answer = await _connection.AskAsync(statement.Text, isExtended: _chance.Next(3) == 0 && !statement.Text.Contains(';'));
@@ -100,6 +108,17 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
     {
         SqlAnswer.ConnectionLost => server.HasEnded,
         "55P03" => transaction.HasLockTimeout,
+
+        // A large transaction sends its buffered rows to the leader at a savepoint, or before a further write.
+        "23505" when statement == SqlStatement.Savepoint => ErrorsOfCommit().Contains(state),
+        "23505" => statement.Text.Split(' ')[0] is "INSERT" or "UPDATE" or "DELETE" && HasUncheckedParent(),
+
+        // An edge cannot cascade in tables that have just become strongly consistent.
+        "0A000" when server.Node is { Role: NodeRole.Edge, Engine.Catalog.HasLocalLocks: false } => statement.Text.Split(' ')[0] is "COMMIT" or "DELETE",
+
+        // A published table that another one references cannot be altered after a write in the same transaction.
+        "0A000" => cluster.Setup.Has(Feature.Publications) && transaction.Mode != SqlMode.Autocommit
+            && statement is SqlStatement.Ddl && statement.Text.Contains(" parent", StringComparison.Ordinal),
         "53100" => cluster.Setup.Has(Feature.FullDisk | Feature.ReadErrors),
         _ => false,
     };

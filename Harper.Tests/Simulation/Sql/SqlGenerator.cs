@@ -14,7 +14,7 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
 
     public static readonly string[] Tables = ["lists", "parent", "child"];
 
-    private const int KeysInUse = 5, AppendsPerKey = 15, Parents = 3, Codes = 6;
+    private const int KeysInUse = 5, AppendsPerKey = 15, Parents = 3, Codes = 6, WriteChoices = 17;
     private const string Upsert = "ON CONFLICT (id) DO UPDATE SET items = lists.items || excluded.items";
 
     private static readonly string[] Duplicate = ["23505"], NoParent = ["23503"], Busy = ["55P03"], DroppedMeanwhile = ["55000"];
@@ -23,10 +23,13 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
     private readonly int[] _listPercents = cluster.Setup.Pick<int[]>("SQL tables", [0], [100], [0, 50, 100]);
     private readonly int[] _rangeLengths = cluster.Setup.Pick<int[]>("SQL ranges", [1], [1, 1, 1, 2, 4]);
     private readonly SqlMode _usualMode = cluster.Setup.Pick("SQL mode", SqlMode.ReadCommitted, SqlMode.RepeatableRead, SqlMode.Serializable);
-    private readonly int _savepointOdds = cluster.Setup.Pick("SQL savepoints", 2, 6);
+    private readonly int _usualModeOdds = cluster.Setup.Vary("SQL mode odds", 2, 1);
+    private readonly int _savepointOdds = cluster.Setup.Vary("SQL savepoints always", cluster.Setup.Pick("SQL savepoints", 2, 6), 1);
     private readonly int _ddlOdds = cluster.Setup.Pick("SQL DDL", 4, 20, 100);
     private readonly int _busyParents = cluster.Setup.Pick("SQL parents", 1, Parents);
     private readonly int[] _childCounts = cluster.Setup.Pick<int[]>("SQL children", [1, 1, 3, 6], [1, 6, 6]);
+    private readonly int _busyLists = cluster.Setup.Vary("SQL lists", KeysInUse, 2, 3);
+    private readonly int[] _favouriteWrites = cluster.Setup.RandomFor("SQL writes").GetItems<int>([.. Enumerable.Range(0, WriteChoices)], 4);
     private int _appends, _stamps;
 
     private Random Chance => cluster.Chance;
@@ -43,7 +46,7 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
 
     public SqlTransaction Transaction()
     {
-        var mode = OneIn(2) ? _usualMode : Any(Enum.GetValues<SqlMode>());
+        var mode = OneIn(_usualModeOdds) ? _usualMode : Any(Enum.GetValues<SqlMode>());
         var isReadOnly = OneIn(4);
         var listPercent = Any(_listPercents);
         if (mode == SqlMode.Autocommit) return new SqlTransaction(mode, [Next()]);
@@ -89,7 +92,7 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
     /// <summary>The keys move on, so that lists stay short, and some are always missing.</summary>
     private (int[] Keys, string Condition) SomeLists()
     {
-        int[] keys = [.. Enumerable.Range((_appends / AppendsPerKey) + Chance.Next(KeysInUse), Any(_rangeLengths))];
+        int[] keys = [.. Enumerable.Range((_appends / AppendsPerKey) + Chance.Next(_busyLists), Any(_rangeLengths))];
         return (keys, keys is [var only] ? $"id = {only}" : $"id BETWEEN {keys[0]} AND {keys[^1]}");
     }
 
@@ -127,7 +130,8 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
     private SqlStatement.Write WriteConstrained()
     {
         var (id, code) = (Chance.Next(_busyParents), Chance.Next(Codes));
-        return Chance.Next(17) switch
+        var choice = cluster.Setup.Has(Feature.Swarm) && OneIn(2) ? Any(_favouriteWrites) : Chance.Next(WriteChoices);
+        return choice switch
         {
             < 3 => InsertParent(id, code),
             < 5 => InsertAllParents(code),

@@ -22,6 +22,9 @@ internal sealed class SqlTransaction(SqlMode mode, List<SqlStatement> plan)
 
     public bool HasLockTimeout { get; init; }
 
+    /// <summary>The SQLSTATEs that a replicated change can cause as late as the commit.</summary>
+    public string[] CommitErrors { get; init; } = [];
+
     public bool HasSnapshot => mode >= SqlMode.RepeatableRead;
 
     /// <summary>The statements that have succeeded, and an autocommit statement with an unknown outcome.</summary>

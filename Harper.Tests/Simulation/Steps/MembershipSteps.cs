@@ -57,7 +57,9 @@ internal sealed class MembershipSteps(SimulatedCluster cluster) : Workload(clust
 
     private SimulatedMember Add(Feature kind)
     {
-        SimulatedMember[] hubs = [.. Cluster.Cores.Where(node => !node.IsDraining).Take(Setup.Pick("hubs", 1, 2, 2))];
+        // A second hub makes up for what the first fails to send.
+        var hubCount = Setup.Vary("single hub", Setup.Pick("hubs", 1, 2, 2), 1);
+        SimulatedMember[] hubs = [.. Cluster.Cores.Where(node => !node.IsDraining).Take(hubCount)];
         var isHarperAllowed = !Setup.Has(Feature.FullySharded) || Cluster.All.Count == Nodes.Count;
         return kind switch
         {

@@ -14,10 +14,15 @@ internal sealed class NetworkFaults(SimulatedCluster cluster) : Workload(cluster
         new(StepKind.Isolate, 1, Isolate, Feature.Partitions),
         new(StepKind.Heal, 6, Heal, Feature.Partitions),
         new(StepKind.Stall, 3, Stall, Feature.Stalls),
+        new(StepKind.IsolateOneWay, Setup.Has(Feature.Swarm) ? 2 : 0, IsolateOneWay, Feature.Partitions),
     ];
+
+    /// <summary>A real copy outlasts many writes, schema changes and faults.</summary>
+    public override void Recovered() => Cluster.CopyPauseMs = Setup.Vary("copy pause", 0, 100, 400);
 
     public override void EndFaults()
     {
+        Cluster.CopyPauseMs = 0;
         if (!Setup.Has(Feature.Line)) return;
         foreach (var (index, node) in Nodes.Index())
             foreach (var distant in Nodes.Skip(index + 2)) Cluster.Part(node, distant);
@@ -64,6 +69,19 @@ internal sealed class NetworkFaults(SimulatedCluster cluster) : Workload(cluster
         var member = Any(Cluster.All);
         Cluster.Isolate(member);
         return $"{member} is isolated";
+    }
+
+    /// <summary>No third node can make up for this, as it does for one failed link.</summary>
+    private string IsolateOneWay()
+    {
+        var (member, isDeaf) = (Any(Cluster.All), Chance.Next(2) == 0);
+        foreach (var other in Cluster.All)
+        {
+            if (isDeaf) Cluster.Deafen(member, other);
+            else Cluster.Deafen(other, member);
+        }
+
+        return isDeaf ? $"{member} can connect to no node" : $"no node can connect to {member}";
     }
 
     private string Heal()

@@ -13,6 +13,9 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
     private readonly Dictionary<SimulatedNode, MemoryStore> _backups = [];
     private readonly Dictionary<SimulatedNode, double> _usualSkews = [];
 
+    /// <summary>Future versions that a node has lost, and may use again. The vectors of its peers cover such new writes without having them.</summary>
+    private readonly List<(Stamp Last, double From)> _reusable = [];
+
     public override IEnumerable<StepSource> Steps =>
     [
         new(StepKind.Crash, 4, Crash, Feature.Crashes),
@@ -50,9 +53,14 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
     /// <summary>Tells the oracles that an eventually consistent write may be lost, unless an intact node has confirmed it.</summary>
     public void LoseFiles(SimulatedNode node)
     {
-        Cluster.HasLostFiles = node.HasLostFiles = true;
+        Cluster.FileLosses.Add(node.Self);
+        node.HasLostFiles = true;
         var intact = Nodes.FindAll(each => each is { HasLostFiles: false, IsDraining: false, Role: not NodeRole.Edge });
-        Cluster.Workloads.ForEach(workload => workload.MayHaveLost((table, stamp) => !intact.Exists(each => Has(each, table, stamp))));
+        Cluster.Workloads.ForEach(workload => workload.MayHaveLost((table, stamp) => MayBeReused(stamp) || !intact.Exists(each => Has(each, table, stamp))));
+        _reusable.Add((new Stamp(node.VersionOf(node.Self), node.Self), node.Now));
+
+        bool MayBeReused(Stamp stamp) => stamp.Origin == node.Self
+            && _reusable.Exists(lost => lost.Last.Origin == stamp.Origin && lost.From < stamp.Version && stamp.Version < lost.Last.Version);
 
         static bool Has(SimulatedNode node, TableName table, Stamp stamp) => node.Self == stamp.Origin
             || (node.VersionOf(stamp.Origin) >= stamp.Version && node.Engine.Positions.CoveredOf(stamp.Origin).Allows(table)
@@ -106,13 +114,15 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
     {
         if (AnyNode(CanSpare) is not { } node) return null;
         LoseFiles(node);
-        Cluster.Restart(node, node.Corrupt);
-        return $"{node} loses a block of rows, and repairs its files";
+        var crashes = Setup.Has(Feature.Swarm) && Chance.Next(3) == 0;
+        Cluster.Restart(node, () => node.Corrupt(crashes));
+        return $"{node} loses a block of rows, and repairs its files{(crashes ? ", but crashes before it opens them" : "")}";
     }
 
     private string? BackUp()
     {
-        if (AnyNode(each => !_backups.ContainsKey(each) && each.Replica.Allows(ReplicaUse.Copy)) is not { } node) return null;
+        var mayReplace = Setup.Vary("recent backups", false, true);
+        if (AnyNode(each => (mayReplace || !_backups.ContainsKey(each)) && each.Replica.Allows(ReplicaUse.Copy)) is not { } node) return null;
         _backups[node] = node.Backup();
         return $"{node} is backed up";
     }

@@ -28,6 +28,7 @@ internal sealed class OperatorSteps(SimulatedCluster cluster) : Workload(cluster
             node.Role == NodeRole.Receiver ? mark.Head : node.Engine.Positions.Confirmed.TryGetValue(member.Self, out var to) ? to : null,
             member.Role == NodeRole.Receiver || IsCaughtUp(cluster.Between(node, member))));
         if (SettlementPolicy.SettleTo(mark, members) is not { } upTo) return;
+        if (cluster.Setup.Has(Feature.Swarm)) cluster.Find<EventualWorkload>()?.CheckPurge(node, upTo);
 
         // A copy moves the head beyond the end of the log, which is all that peers can confirm.
         var logEnd = node.Engine.ReadLogBackwards(double.MaxValue, 1).Transactions is [var last, ..] ? last.Position : mark.Head;

@@ -16,7 +16,7 @@ internal sealed class EdgeWorkload : Workload
     public const int Stores = 4;
 
     /// <summary>No edge ever has this store, and the rows whose keys say "secret" never leave it.</summary>
-    private const int SecretStore = 9, SharedKeys = 8, SecretKeys = 3;
+    private const int SecretStore = 9;
 
     private static readonly TableName Table = new("stock");
 
@@ -25,9 +25,17 @@ internal sealed class EdgeWorkload : Workload
 
     /// <summary>For each edge, the key of a row that only it writes.</summary>
     private readonly Dictionary<SimulatedNode, int> _ownKeys = [];
+
+    /// <summary>With few keys and stores, one row enters and leaves a filter many times.</summary>
+    private readonly int _sharedKeys, _secretKeys, _storesInUse;
     private int _nextOwnKey = 100;
 
-    public EdgeWorkload(SimulatedCluster cluster) : base(cluster) => _ledger = NewLedger(Table);
+    public EdgeWorkload(SimulatedCluster cluster) : base(cluster)
+    {
+        _ledger = NewLedger(Table);
+        (_sharedKeys, _secretKeys) = cluster.Setup.Vary("stock keys", (8, 3), (3, 1));
+        _storesInUse = cluster.Setup.Vary("stores", Stores, 2);
+    }
 
     public override IEnumerable<StepSource> Steps =>
     [
@@ -47,7 +55,7 @@ internal sealed class EdgeWorkload : Workload
 
     public override void Joining(SimulatedMember member)
     {
-        if (member is SimulatedNode { Role: NodeRole.Edge } edge && _stores.TryAdd(edge, [])) SetFilter(edge, [edge.Index % Stores]);
+        if (member is SimulatedNode { Role: NodeRole.Edge } edge && _stores.TryAdd(edge, [])) SetFilter(edge, [edge.Index % _storesInUse]);
     }
 
     public override void Stopped(SimulatedNode node)
@@ -82,6 +90,10 @@ internal sealed class EdgeWorkload : Workload
     private Dictionary<string, string> RowsOf(SimulatedNode edge)
     {
         var rows = RowText.Scan(edge, Table);
+
+        // A crash can lose the patch that gave a draft its store. The ledger checks on the hubs whether that loss is allowed.
+        var onHub = RowText.Scan((SimulatedNode)edge.Hubs[0], Table);
+        foreach (var (key, _) in rows.Where(row => row.Value == "draft=1" && !onHub.ContainsKey(row.Key)).ToList()) rows.Remove(key);
         if (!edge.WasRepaired) return rows;
         foreach (var key in _ledger.Keys)
         {
@@ -106,6 +118,7 @@ internal sealed class EdgeWorkload : Workload
         ImmutableDictionary<TableName, RowCondition> byStore = [new(Table, condition)];
         if (Setup.Has(Feature.Ddl)) byStore = byStore.Add(new(SchemaOracle.Filtered), condition);
         if (Setup.Has(Feature.EventualUpdates)) byStore = byStore.Add(EventualUpdateWorkload.Table, condition);
+        if (Setup.Has(Feature.Sites)) byStore = byStore.Add(SiteWorkload.Receipts, new RowCondition("site", [$"{edge.Index}"]));
         var all = Setup.Has(Feature.FullySharded) ? byStore.Add(FullyShardedWorkload.Table, FullyShardedWorkload.OfEdges) : byStore;
         edge.Filter = new RowFilter(edge.Self, all, Setup.Has(Feature.GuardedShards) ? all : byStore);
         Cluster.Disconnect(edge, "the filter has changed");
@@ -115,7 +128,7 @@ internal sealed class EdgeWorkload : Workload
     private string ChangeFilter()
     {
         var edge = Any(Edges);
-        SetFilter(edge, SomeKeys(Stores));
+        SetFilter(edge, SomeKeys(_storesInUse));
         return $"{edge} now has the stores {string.Join(',', _stores[edge][^1])}";
     }
 
@@ -125,13 +138,13 @@ internal sealed class EdgeWorkload : Workload
         node.CommitAll();
         var own = _stores.GetValueOrDefault(node)?[^1];
         List<ClientWrite> writes = [];
-        foreach (var number in SomeKeys(own is null ? SharedKeys + SecretKeys : SharedKeys))
+        foreach (var number in SomeKeys(own is null ? _sharedKeys + _secretKeys : _sharedKeys))
         {
-            var key = KeyCodec.FromText(number < SharedKeys ? $"k{number}" : $"k{number - SharedKeys}secret");
+            var key = KeyCodec.FromText(number < _sharedKeys ? $"k{number}" : $"k{number - _sharedKeys}secret");
             var mode = Chance.Next(10) switch { 0 => WriteMode.Delete, < 4 => WriteMode.Put, _ => WriteMode.Update };
             var write = ClientWrite.Draw(Chance, number, mode) with { Key = key };
             var row = RowText.Of(RowText.Stored(node, Table, key));
-            var store = number < SharedKeys ? Chance.Next(Stores) : SecretStore;
+            var store = number < _sharedKeys ? Chance.Next(_storesInUse) : SecretStore;
 
             // An edge keeps its writes to the rows of others to itself, so it makes none.
             if (own is not null && row != "" && !Matches(row, own)) continue;

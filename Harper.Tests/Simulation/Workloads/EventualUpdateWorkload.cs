@@ -38,6 +38,9 @@ internal sealed class EventualUpdateWorkload(SimulatedCluster cluster) : Workloa
 
     public override IEnumerable<StepSource> Steps => [new(StepKind.UpdateDeclared, 70, () => Write() ?? Create())];
 
+    /// <summary>With odd seeds, the table has local constraints and updates come in bursts, so that counters get runs (rule 4).</summary>
+    private bool HasHotCounters => int.IsOddInteger(Setup.Seed) && !Setup.Has(Feature.ShardedDdl);
+
     public override void Load() => Create();
 
     public override void Recovered() => _ledger.MarkReplicated();
@@ -102,6 +105,7 @@ internal sealed class EventualUpdateWorkload(SimulatedCluster cluster) : Workloa
         var table = Declaring.Table(Table.Value, EdgeWorkload.Column);
         foreach (var (column, _) in Columns) table = table.WithColumn(column with { IsRequired = true });
         var placement = Setup.Has(Feature.ShardedDdl) ? new(IsByCluster: false, """{"replicateTo":9}""") : TablePlacement.Ordinary;
+        if (HasHotCounters) placement = placement with { LocalConstraints = true };
         var change = Declaring.Changing(node.Engine.Catalog, schema => schema.With(Declaring.Indexed(table, "price") with { Placement = placement }));
         Cluster.Calls.Watch(CommitAsync());
         return $"{node}: CREATE TABLE {Table}";
@@ -120,16 +124,26 @@ internal sealed class EventualUpdateWorkload(SimulatedCluster cluster) : Workloa
 
         // The row must not change between the read and the write, which a session ensures with a condition.
         node.CommitAll();
+
+        // Any commit first applies the deferred changes that are due.
+        if (Setup.Has(Feature.ClockJumps)) node.Commit(new CommitRequest.Positions([]));
         var key = Chance.Next(Keys);
-        if (!CanRead(node) || !Stores(node, key)) return null;
-        var (meant, write) = Read(node, key) is not { } row ? Insert(key) : Chance.Next(6) == 0 ? Delete(key) : Update(key, row);
+        var (writes, engine) = (new List<SqlWrite>(), node.Engine);
+        for (var left = HasHotCounters ? Chance.Next(1, 9) : 1; left > 0 && node.Engine == engine && CanRead(node) && Stores(node, key); left--)
+            writes.Add(Write(node, key, onlyAdds: writes.Count > 0));
+        return writes.Count == 0 ? null : $"{node}: {string.Join(", ", writes)}";
+    }
+
+    private SqlWrite Write(SimulatedNode node, int key, bool onlyAdds)
+    {
+        var (meant, write) = Read(node, key) is not { } row ? Insert(key) : !onlyAdds && Chance.Next(6) == 0 ? Delete(key) : Update(key, row, onlyAdds);
         var result = node.Commit(new CommitRequest.Local([write], "client"));
         if (result is CommitResult.Rejected { Reason: CommitRejection.InvalidValue } rejected) Assert.Fail($"A valid write is rejected\n{rejected.Message}");
 
         // A hub rejects what an edge has written for a store that it has lost since.
         var isInDoubt = node.Role == NodeRole.Edge && Setup.Has(Feature.FilterChanges);
         if (result is CommitResult.Written { Done: [true] } written) _ledger.Add(meant, written.Stamp, isInDoubt);
-        return $"{node}: {meant}";
+        return meant;
     }
 
     private (SqlWrite, LocalWrite) Insert(int key)
@@ -141,14 +155,14 @@ internal sealed class EventualUpdateWorkload(SimulatedCluster cluster) : Workloa
     private static (SqlWrite, LocalWrite) Delete(int key) =>
         (new(key, SqlWriteKind.Delete, [], []), Declaring.Put(Table.Value, $"k{key}") with { Mode = WriteMode.Delete });
 
-    private (SqlWrite, LocalWrite) Update(int key, EncodedRecord row)
+    private (SqlWrite, LocalWrite) Update(int key, EncodedRecord row, bool onlyAdds)
     {
         var meant = new SqlWrite(key, SqlWriteKind.Update, [], []);
         var values = Columns.ToDictionary(each => each.Column.Name, each => StoredNumbers.Decode(row, each.Column.Name) ?? 0);
         List<ColumnDeclaration> relative = [];
         foreach (var (column, unit) in Columns.Where(_ => Chance.Next(5) < 2).ToList())
         {
-            var (amount, isRelative) = (Any<int>([-3, -1, 1, 2]) * unit, Chance.Next(5) > 0);
+            var (amount, isRelative) = (Any<int>([-3, -1, 1, 2]) * unit, onlyAdds || Chance.Next(5) > 0);
             values[column.Name] += amount;
             if (isRelative && column.IsCounter is null) relative.Add(column);
             if (isRelative || column.IsCounter is not null) meant.Added[column.Name] = amount;

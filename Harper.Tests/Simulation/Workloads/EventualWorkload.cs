@@ -1,5 +1,6 @@
 using Harper.Core.Keys;
 using Harper.Core.Positions;
+using Harper.Core.Records;
 using Harper.Core.Transactions;
 using Harper.Core.Verification;
 using Harper.Tests.Support;
@@ -10,13 +11,21 @@ namespace Harper.Tests.Simulation;
 /// <summary>All nodes write the same few rows of two eventually consistent tables. The second table is emptied now and then.</summary>
 internal sealed class EventualWorkload : Workload
 {
-    /// <summary>The rows from this key on are never replaced or deleted, so every replica that serves reads must have them.</summary>
-    private const int FirstPermanent = 8, Keys = 11, QueueKeys = 3;
+    /// <summary>The rows between these keys are never replaced or deleted, so every replica that serves reads must have them.</summary>
+    private const int FirstPermanent = 8, AfterPermanent = 11;
+    private const int QueueKeys = 3;
 
     private readonly RowLedger _items, _queue;
+
+    /// <summary>On few rows, writes conflict. Among many, a wrong row lasts until it is checked.</summary>
+    private readonly int _keys;
     private bool _hasPermanentRows;
 
-    public EventualWorkload(SimulatedCluster cluster) : base(cluster) => (_items, _queue) = (NewLedger(new("item")), NewLedger(new("queue")));
+    public EventualWorkload(SimulatedCluster cluster) : base(cluster)
+    {
+        (_items, _queue) = (NewLedger(new("item")), NewLedger(new("queue")));
+        _keys = cluster.Setup.Vary("item keys", AfterPermanent, 3, 30);
+    }
 
     public override IEnumerable<StepSource> Steps =>
     [
@@ -39,12 +48,12 @@ internal sealed class EventualWorkload : Workload
     {
         // A node knows nothing of the rows that a table filter keeps from it.
         _hasPermanentRows = !Setup.Has(Feature.TableFilters);
-        for (var key = FirstPermanent; key < Keys; key++) _items.Send(Nodes[0], [ClientWrite.Of(key, WriteMode.Put, ("base", 1))]);
+        for (var key = FirstPermanent; key < AfterPermanent; key++) _items.Send(Nodes[0], [ClientWrite.Of(key, WriteMode.Put, ("base", 1))]);
     }
 
-    public string Write(SimulatedNode node) => Chance.Next(6) == 0
+    public string Write(SimulatedNode node) => Chance.Next(Setup.Vary("queue odds", 6, 15)) == 0
         ? _queue.Send(node, [.. SomeKeys(QueueKeys).Select(key => ClientWrite.Draw(Chance, key))])
-        : _items.Send(node, [.. SomeKeys(Keys).Select(key => ClientWrite.Draw(Chance, key, IsPermanent(key) ? WriteMode.Upsert : null))]);
+        : _items.Send(node, [.. SomeKeys(_keys).Select(key => ClientWrite.Draw(Chance, key, IsPermanent(key) ? WriteMode.Upsert : null))]);
 
     /// <summary>Commits a write that cannot be skipped, and returns its version.</summary>
     public double Put(SimulatedNode node)
@@ -60,7 +69,8 @@ internal sealed class EventualWorkload : Workload
 
     public override void CheckStep()
     {
-        var (node, key) = (Any(Nodes), Chance.Next(FirstPermanent, Keys));
+        var (node, key) = (Any(Nodes), Chance.Next(FirstPermanent, AfterPermanent));
+        if (Setup.Has(Feature.Swarm)) Ledgers.ForEach(ledger => CheckSessionRead(node, ledger));
         if (!_hasPermanentRows || node.Engine.Catalog.Find(_items.Table) is not { } table) return;
         if (!node.Replica.Allows(ReplicaUse.Read, table)) Cluster.Reach(Branch.ReadRefused);
         else if (RowText.ValueOf(RowText.Of(RowText.Stored(node, table.Name, KeyCodec.FromNumber(key))), "base") is null)
@@ -74,5 +84,31 @@ internal sealed class EventualWorkload : Workload
             .FirstOrDefault(found => found is not null);
     }
 
-    private bool IsPermanent(int key) => _hasPermanentRows && key >= FirstPermanent;
+    /// <summary>Unlike <see cref="FindDifference"/>, lets the replicas disagree on a write that is in doubt.</summary>
+    public string? FindWrongRow() => Ledgers.SelectMany(ledger => Nodes.Select(ledger.FindDifference)).FirstOrDefault(found => found is not null);
+
+    /// <summary>An older write that arrives after the purge would find no tombstone (rule 25). A node that has lost writes cannot announce them.</summary>
+    public void CheckPurge(SimulatedNode node, double upTo)
+    {
+        var awaited = Ledgers.SelectMany(ledger => ledger.CertainStamps)
+            .Where(stamp => !Cluster.HasLostFiles && stamp.Version <= upTo && stamp.Version > node.VersionOf(stamp.Origin));
+        foreach (var stamp in awaited)
+            Assert.Fail($"A node purges while an older write is on its way\n{ReplicationTrace.Text(stamp)} to {ReplicationTrace.Text(node)}");
+    }
+
+    private bool IsPermanent(int key) => _hasPermanentRows && key is >= FirstPermanent and < AfterPermanent;
+
+    /// <summary>A node that accepts the session token of a write must show that write. It may show any others too.</summary>
+    private void CheckSessionRead(SimulatedNode node, RowLedger ledger)
+    {
+        if (Setup.Has(Feature.TableFilters) || !node.Replica.ServesAllReads || Nodes.Exists(each => each.OwesAnswers)) return;
+        if (ledger.Keys.ToList() is not [_, ..] keys) return;
+        var (key, accepted) = (Any(keys), node.Engine.Positions.VisibleVector);
+        if (ledger.FindDifference(node, key, RowText.Of(RowText.Stored(node, ledger.Table, key)), IsPromised) is { } wrong)
+            Assert.Fail($"A read with a session token is stale: {wrong}\n{ReplicationTrace.Text(node)}");
+
+        // A node that has lost its own writes passes over them until a peer tells it, and so do the nodes that follow it.
+        bool IsPromised(Stamp stamp, bool wasReplicated) => accepted.GetValueOrDefault(stamp.Origin) >= stamp.Version
+            && (!Cluster.FileLosses.Contains(stamp.Origin) || (wasReplicated && node is { IsEstablished: true, HasLostFiles: false }));
+    }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Harper.Core.Commit;
 using Harper.Core.Messages;
+using Harper.Core.Records;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Harper.Tests.V5;
@@ -12,6 +13,7 @@ internal sealed class MessageWorkload(SimulatedCluster cluster) : Workload(clust
 {
     private readonly Dictionary<int, int> _published = [];
     private readonly HashSet<int> _keys = [];
+    private readonly Dictionary<(int Publisher, int Number), Stamp> _stamps = [];
 
     public override IEnumerable<StepSource> Steps => [new(StepKind.Publish, 60, () => Publish(Any(Cluster.All)))];
 
@@ -42,7 +44,8 @@ internal sealed class MessageWorkload(SimulatedCluster cluster) : Workload(clust
         {
             var writes = numbers.Select(n => Records.Record(("by", member.Index), ("n", n)))
                 .Select(value => new LocalWrite(MixedWrites.Table, ScriptedNode.KeyOf(key), WriteMode.Publish, value));
-            if (node.Commit(new CommitRequest.Local([.. writes], null)) is not CommitResult.Written) _published[member.Index] = numbers[0];
+            if (node.Commit(new CommitRequest.Local([.. writes], null)) is not CommitResult.Written written) _published[member.Index] = numbers[0];
+            else numbers.ForEach(n => _stamps[(member.Index, n)] = written.Stamp);
             return text;
         }
 
@@ -67,9 +70,14 @@ internal sealed class MessageWorkload(SimulatedCluster cluster) : Workload(clust
         let heard = HeardBy(member).ToLookup(value => (int)V5Table.NumberOf(value["by"]!), value => (int)V5Table.NumberOf(value["n"]!))
         from published in _published
         let numbers = mayRepeat && member is SimulatedNode ? heard[published.Key].Distinct() : heard[published.Key]
-        where !numbers.SequenceEqual(Enumerable.Range(0, published.Value))
+        where !numbers.SequenceEqual(Enumerable.Range(0, published.Value).Where(n => numbers.Contains(n) || !IsSkippedByCopy(member, published.Key, n)))
         select "A message is missing, repeated or out of order\n"
             + $"{member} has [{string.Join(' ', heard[published.Key])}] of the {published.Value} messages of node number {published.Key}";
+
+    /// <summary>A change of the shard map can cause a full copy to an attached node, and a copy has no messages (rules 35 and 53).</summary>
+    private bool IsSkippedByCopy(SimulatedMember member, int publisher, int number) =>
+        Setup.Has(Feature.FullySharded) && member is SimulatedNode { Role: not NodeRole.Core, Engine.Positions: var positions }
+        && _stamps.TryGetValue((publisher, number), out var stamp) && stamp.Version <= positions.Floor.GetValueOrDefault(stamp.Origin);
 
     private static IEnumerable<JsonObject> HeardBy(SimulatedMember member) => member is SimulatedOriginal original
         ? original.Node.Messages.Select(message => message.Value!)

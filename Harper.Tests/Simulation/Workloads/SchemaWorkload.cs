@@ -162,7 +162,9 @@ internal sealed class SchemaWorkload : Workload
         var added = Array.Find(Columns, each => table.Find(each) is null) is { } free ? new ColumnDeclaration(free, new(TypeFamily.Integer)) : null;
         var freeName = name == SchemaOracle.Filtered ? null : Array.Find(Renamable, each => schema.Table(each) is null);
         var missingValue = Convert.ToBase64String([ModelTable.DefaultValue]);
-        return Chance.Next(13) switch
+        var isFavourite = Setup.Has(Feature.Swarm) && Chance.Next(2) == 0;
+        var choice = (isFavourite ? Setup.RandomFor($"alteration {Chance.Next(2)}") : Chance).Next(13);
+        return choice switch
         {
             0 => Apply("DROP", schema.DropTable(name)),
             1 => Apply("TRUNCATE", schema.With(table.Emptied())),

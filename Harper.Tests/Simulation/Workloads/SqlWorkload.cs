@@ -9,8 +9,7 @@ namespace Harper.Tests.Simulation;
 /// <summary>Concurrent clients send SQL to real PostgreSQL sessions on voters, non-voters and leaves.</summary>
 internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
 {
-    private const int MostClients = 6;
-
+    private readonly int _mostClients = cluster.Setup.Vary("SQL clients", 6, 6, 12);
     private readonly Dictionary<SimulatedNode, SimulatedServer> _servers = [];
     private readonly List<SqlTransaction> _history = [], _running = [];
     private readonly Dictionary<SimulatedNode, DatabaseCatalog> _examined = [];
@@ -25,7 +24,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
         new(StepKind.ChangeSqlSchema, 2, () => Begin(_generator.SchemaChange, 1)),
     ];
 
-    public override void CreateTables(SimulatedNode first) => Cluster.Calls.Watch(_creating = CreateTablesAsync(first));
+    public override void CreateTables(SimulatedNode first) => Cluster.Calls.Watch(_creating = CreateTablesAsync(first, SqlGenerator.Schema));
 
     public override void Stopped(SimulatedNode node)
     {
@@ -57,7 +56,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
         var raft = Cluster.Get<SimulatedRaft>();
         if (!_cleaning.IsCompleted || _running.Exists(transaction => transaction.Plan.Exists(statement => statement is SqlStatement.Ddl))) return;
         var leader = raft.Current!.Leader.Node;
-        if (StagesOn(leader).FirstOrDefault(name => !HiddenTables.HoldsIntents(name)).Value is { } stage)
+        if (StagesOn(leader).FirstOrDefault(name => !HiddenTables.HoldsIntents(name) && !HiddenTables.IsFence(name.Value)).Value is { } stage)
             Cluster.Calls.Watch(_cleaning = raft.CommitAsync(leader, [SchemaRow.EndOf(stage)]));
     }
 
@@ -87,24 +86,23 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
         ConstraintOracle.Check(_history);
     }
 
-    /// <summary>Stops the timers of the connections.</summary>
-    public void Close()
+    public override void Close()
     {
         foreach (var server in _servers.Values) server.End();
     }
 
-    private static bool Serves(SimulatedNode node) => node is { Role: NodeRole.Core or NodeRole.Leaf, AcceptsWrites: true };
+    public static bool Serves(SimulatedNode node) => node is { Role: NodeRole.Core or NodeRole.Leaf, AcceptsWrites: true };
 
     private static IEnumerable<TableName> StagesOn(SimulatedNode node) =>
         from table in node.Engine.Catalog.Hidden.Values
-        where HiddenTables.IsStage(table.Name.Value) && SqlGenerator.Tables.Contains(table.Declaration?.Name)
+        where HiddenTables.IsStage(table.Name.Value) && SqlGenerator.Tables.Concat(ActiveActiveWorkload.Tables).Contains(table.Declaration?.Name)
         orderby table.Id
         select table.Name;
 
     private string? Begin(Func<SqlTransaction> generate, int count)
     {
         List<string> texts = [];
-        for (; count > 0 && _running.Count < MostClients && _creating.IsCompleted; count--)
+        for (; count > 0 && _running.Count < _mostClients && _creating.IsCompleted; count--)
         {
             if (AnyNode(each => Serves(each) && each.Engine.Catalog.Find(new TableName("lists")) is not null) is not { } node) break;
             var transaction = generate();
@@ -115,24 +113,31 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
         return texts is [] ? null : string.Join("\n  ", texts);
     }
 
-    private async Task CreateTablesAsync(SimulatedNode node)
+    public async Task CreateTablesAsync(SimulatedNode node, string schema)
     {
         while (true)
         {
-            var creation = new SqlTransaction(SqlMode.Autocommit, [new SqlStatement(SqlGenerator.Schema)]);
+            var creation = new SqlTransaction(SqlMode.Autocommit, [new SqlStatement(schema)]);
             await RunAsync(node, creation);
             if (creation.Outcome == TransactionOutcome.Committed) return;
             await Cluster.Calls.WaitAsync(() => false, SimulatedCluster.Second);
         }
     }
 
-    private async Task RunAsync(SimulatedNode node, SqlTransaction transaction)
+    public SimulatedServer ServerOn(SimulatedNode node) => _servers.GetValueOrDefault(node) ?? (_servers[node] = new SimulatedServer(Cluster, node));
+
+    /// <summary>Runs a transaction that the oracles of this workload do not see.</summary>
+    public async Task SendAsync(SimulatedNode node, SqlTransaction transaction)
     {
         _guard.Enter();
-        if (!_servers.TryGetValue(node, out var server)) _servers[node] = server = new SimulatedServer(Cluster, node);
         _running.Add(transaction);
-        await new SqlClient(Cluster, server, transaction, () => ++_events).RunAsync();
+        await new SqlClient(Cluster, ServerOn(node), transaction, () => ++_events).RunAsync();
         _running.Remove(transaction);
+    }
+
+    private async Task RunAsync(SimulatedNode node, SqlTransaction transaction)
+    {
+        await SendAsync(node, transaction);
         _history.Add(transaction);
         if (transaction.Outcome == TransactionOutcome.Unknown) Cluster.Reach(Branch.SqlOutcomeUnknown);
         if (transaction.Kept.Any(done => done.Statement is SqlStatement.Ddl) && transaction.Mode != SqlMode.Autocommit) Cluster.Reach(Branch.SqlDdlInBlock);

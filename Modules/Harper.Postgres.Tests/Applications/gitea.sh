@@ -44,6 +44,12 @@ if [ "$1" = write ]; then
   for title in 'Rivers are missing' 'Rivers are red' 'Mountains are flat'; do post repos/ann/atlas/issues "{\"title\": \"$title\", \"labels\": [1]}"; done
   post repos/ann/atlas/issues/1/comments '{"body": "So are lakes."}'
   post repos/ann/atlas/issues/2 '{"state": "closed"}' -X PATCH
+elif [ "$1" = comment ]; then
+  for ((n = 1; ; n++)); do
+    post repos/ann/atlas/issues/1/comments "{\"body\": \"Comment $n\"}"
+    echo "comment $n"
+    sleep 0.5
+  done
 else
   get 'api/v1/repos/ann/atlas/issues?q=rivers&labels=bug' | grep -oE '"(title|comments)":[^,]*'
   for page in ann explore/repos ann/atlas ann/atlas/issues ann/atlas/issues/1 ann/atlas/activity api/v1/users/ann/heatmap; do

@@ -48,9 +48,12 @@ from_debian() {
 case $name in
   hangfire) command=(from_nuget Hangfire.PostgreSql=1.21.1 Hangfire.Core=1.8.25 Npgsql=10.0.3 Newtonsoft.Json=13.0.3);;
   marten) command=(from_nuget Marten=9.62.0);;
+  ef-shop) command=(from_nuget Npgsql.EntityFrameworkCore.PostgreSQL=10.0.3);;
+  django-shop) command=(from_conda django=5.2 psycopg python=3.12);;
   quartz) command=(from_nuget Quartz=4.7.3 Npgsql=10.0.3);;
   graphile-worker) command=(from_npm graphile-worker@0.16.6);;
   better-auth) command=(from_npm better-auth@1.7.29 pg@8);;
+  pg-logical-replication) command=(from_npm pg-logical-replication@2.5 pg@8);;
   mlflow) command=(from_conda mlflow-skinny=3.10.1 sqlalchemy alembic psycopg2 pandas flask python=3.12);;
   wagtail) command=(from_conda wagtail=7.3.1 psycopg python=3.12);;
   gitea) command=(from_conda --no-deps gitea=1.25.5);;

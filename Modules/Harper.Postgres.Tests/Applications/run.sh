@@ -13,9 +13,9 @@ export NPGSQL="Host=$PGHOST;Database=$PGDATABASE;Username=$PGUSER;Password=$PGPA
 quietly() { "$@" >"$WORK/output" 2>&1 || { tail -n 40 "$WORK/output"; return 1; }; }
 
 case $name in
-  hangfire | marten | quartz) exec dotnet "$APP/bin/driver.dll" "$@";;
-  graphile-worker | better-auth) NODE_PATH=$APP/node_modules exec node --no-warnings "$here/$name.cjs" "$@";;
-  mlflow | wagtail) exec "$APP/bin/python" -P -W ignore "$here/$name.py" "$@";;
+  hangfire | marten | quartz | ef-shop) exec dotnet "$APP/bin/driver.dll" "$@";;
+  graphile-worker | better-auth | pg-logical-replication) NODE_PATH=$APP/node_modules exec node --no-warnings "$here/$name.cjs" "$@";;
+  mlflow | wagtail | django-shop) exec "$APP/bin/python" -P -W ignore "$here/$name.py" "$@";;
   roundcube) exec php "$here/$name.php" "$@";;
   *) source "$here/$name.sh"; echo done;;
 esac

@@ -16,4 +16,14 @@ public sealed class EvaluationBudgetSpecs
         for (; accepted < 1_000_000 && budget.TryBeginValue(rowBytes: 0); accepted++) budget.AddCpu(TimeSpan.FromMicroseconds(microseconds));
         Assert.InRange(accepted, least, most);
     }
+
+    [Fact]
+    public void Only_counted_work_should_exceed_the_budget_of_a_merge()
+    {
+        var budget = EvaluationBudget.OfMerge();
+        budget.AddCpu(TimeSpan.FromMinutes(1));
+        Assert.False(budget.IsExceeded);
+        budget.AddSteps(int.MaxValue);
+        Assert.True(budget.IsExceeded);
+    }
 }

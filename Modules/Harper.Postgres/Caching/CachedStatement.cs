@@ -37,7 +37,12 @@ internal sealed class CachedStatement(BindingScope scope, PgType[] types, Action
     }
 
     /// <summary>Starts an execution with an idle tree. Returns null if none fits.</summary>
-    public BoundStatement? Reuse(PgContext context, object?[] values) => Reuse(context, values, MaxTries);
+    public BoundStatement? Reuse(PgContext context, object?[] values, int tries = MaxTries)
+    {
+        if (tries == 0 || Take(context.Pending) is not { } bound) return null;
+        if (bound.TryReuse(context, values)) return bound;
+        using (bound) return Reuse(context, values, tries - 1);
+    }
 
     /// <summary>Binds a tree that is cached after its execution. Returns null if the statement has to be bound with literals.</summary>
     public async ValueTask<BoundStatement?> BindAsync(PgPrepared prepared, PgContext context, object?[] values)
@@ -76,13 +81,6 @@ internal sealed class CachedStatement(BindingScope scope, PgType[] types, Action
 
     private static bool HasFixedTypes(PgRelation? relation) => relation is PgView
         || (relation is PgTable { Definition.Declaration: not null } table && table.Columns.TrueForAll(column => column.IsTrusted));
-
-    private BoundStatement? Reuse(PgContext context, object?[] values, int tries)
-    {
-        if (tries == 0 || Take(context.Pending) is not { } bound) return null;
-        if (bound.TryReuse(context, values)) return bound;
-        using (bound) return Reuse(context, values, tries - 1);
-    }
 
     private BoundStatement? Take(PendingRows pending)
     {

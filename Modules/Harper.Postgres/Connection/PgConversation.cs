@@ -15,6 +15,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     private readonly PgReplies _replies = channel.Replies;
     private readonly PgTransaction _transaction = session.Transaction;
     private readonly PgExecution _execution = new(session, channel);
+    private readonly ReplicationCommands? _replication = session.IsReplication ? new(session, channel) : null;
     private readonly StatementCache _statements = server.Parts.Statements;
     private readonly CancellationTokenSource _leaving = new(), _ending = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -47,6 +48,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
             Attach();
             session.Notifications.Wake = () => Task.Run(channel.Wake);
             _replies.Welcome(_transaction.Settings.ProcessId, Secret);
+            await session.Merges.WarnDumpAsync().ConfigureAwait(false);
             await ReadyAsync().ConfigureAwait(false);
             using var onEnd = _ending.Token.Register(channel.Wake);
             using var onLeave = _leaving.Token.Register(channel.Wake);
@@ -95,6 +97,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         }
         finally
         {
+            _replication?.ReleaseSnapshot();
             await session.DisposeAsync().ConfigureAwait(false);
             _ended.SetResult();
         }
@@ -252,6 +255,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
 
     private async ValueTask QueryAsync(string text)
     {
+        if (_replication is not null && await _replication.TryRunAsync(text, _leaving.Token).ConfigureAwait(false)) return;
         var extracted = LiteralExtractor.Extract(text);
         if (CachedQuery(text, extracted) is not { } prepared)
         {

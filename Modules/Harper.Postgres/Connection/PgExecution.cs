@@ -101,6 +101,8 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
             case SetConstraints modes:
                 return await session.WatchAsync(portal, () => PgConstraintModes.RunAsync(session, modes, _replies, isLast, portal.Cancelling.Token))
                     .ConfigureAwait(false);
+            case ImportSnapshot snapshot:
+                return await session.WatchAsync(portal, () => ReplicationCommands.ImportAsync(session, snapshot)).ConfigureAwait(false);
             case LockTables tables:
                 return await session.WatchAsync(portal, () => PgTableLocking.RunAsync(session, tables, isLast, portal.Cancelling.Token)).ConfigureAwait(false);
             case DoStatement block:

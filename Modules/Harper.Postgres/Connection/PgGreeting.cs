@@ -59,9 +59,11 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         given.Remove("database", out var database);
         var settings = await new InitialSettings(_parts).OfAsync(caller, user, database, process, socket.Closed).ConfigureAwait(false);
         channel.MaxBytes = PgLimits.MessageBytes;
+        var isReplication = ReplicationCommands.Admit(given, caller, settings.Database);
         return new PgSession(_parts, logIn, caller, given.Aggregate(settings, (all, one) => all.With(one.Key, one.Value)), socket.Closed)
         {
             Remote = socket.Remote,
+            IsReplication = isReplication,
             Warn = message => channel.Replies.Warning("01000", message),
         };
     }

@@ -28,7 +28,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public Caller Caller { get; set; } = caller;
 
     public PgTransaction Transaction => field ??=
-        new(parts, settings) { Cursors = _portals.Keys, Portals = _portals.Values, Sessions = Control, Notifications = Notifications };
+        new(parts, settings) { Cursors = _portals.Keys, Portals = _portals.Values, Sessions = Control, Notifications = Notifications, Merges = Merges };
 
     public required IPEndPoint Remote { get; init; }
 
@@ -43,6 +43,13 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public SessionNotifications Notifications => field ??= new(this);
 
     public SessionControl Control => field ??= new(this);
+
+    public SessionSlots Slots => field ??= new(this);
+
+    /// <summary>The client has connected with <c>replication=database</c>.</summary>
+    public bool IsReplication { get; init; }
+
+    public SessionMergeReports Merges => field ??= new(this);
 
     public StatementRunner Runner => field ??= new(this);
 
@@ -201,10 +208,8 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public SqlHost HostOf(string text, CancellationToken cancellation)
     {
-        var host = TransactionHosts.Open(parts, Caller, text, Transaction.Pending, _spareHost);
+        var host = TransactionHosts.Open(parts, Caller, text, Transaction.Pending, cancellation, Transaction.Isolation?.Snapshot, _spareHost);
         (_lastHost, _spareHost) = (host, null);
-        host.Session.Snapshot = Transaction.Isolation?.Snapshot.Share();
-        host.Begin(cancellation);
         return host;
     }
 
@@ -287,6 +292,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         using (_lease) await ClosePortalsAsync(static _ => true).ConfigureAwait(false);
         await Transaction.DiscardStagesAsync().ConfigureAwait(false);
         await Transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
+        await Slots.CloseAsync().ConfigureAwait(false);
     }
 
     /// <summary>Called between the client's statements. Within one, its parts may still refer to a host that is disposed.</summary>

@@ -38,8 +38,8 @@ internal static class PgConstraintModes
     public static async Task<PendingRows> CheckAsync(
         PgParts parts, PgTransaction transaction, Caller caller, PendingRows pending, List<string> names, CancellationToken cancellation)
     {
-        if (pending.Deferred.Waiting.IsEmpty || pending.First is not var (database, _)) return pending;
-        await transaction.Locks.CatchUpAsync(database, cancellation).ConfigureAwait(false);
+        if (pending.Deferred.Waiting.IsEmpty || pending.First is not var (database, first)) return pending;
+        if (!first.HasLocalConstraints) await transaction.Locks.CatchUpAsync(database, cancellation).ConfigureAwait(false);
         var locks = new PgWriteLocks(transaction.Locks, cancellation);
         return await Restarts.RunAsync<PendingRows>(parts, transaction, async _ =>
         {

@@ -15,36 +15,25 @@ namespace Harper.Actors.Postgres;
 /// Holds one run of a statement to what the tables of a database declare, so that it fails when PostgreSQL's would. The leader judges the
 /// transaction again at its commit.
 /// </summary>
-internal sealed class PgConstraints
+/// <param name="sequences">Null: no default is computed.</param>
+/// <param name="dependencies">Collects what the checks depend on, if the caller takes locks.</param>
+internal sealed class PgConstraints(DatabaseName database, PgContext context, SequenceCalls? sequences = null, WriteDependencies? dependencies = null)
 {
-    private readonly PgContext _context;
-    private readonly SessionRows? _snapshot;
-    private readonly WriteDependencies? _dependencies;
+    private readonly SessionRows? _snapshot = dependencies?.Latest is null ? null : dependencies.Snapshot;
     private ConstraintJudge? _judge;
 
-    /// <param name="sequences">Null: no default is computed.</param>
-    /// <param name="dependencies">Collects what the checks depend on, if the caller takes locks.</param>
-    public PgConstraints(DatabaseName database, PgContext context, SequenceCalls? sequences = null, WriteDependencies? dependencies = null)
-    {
-        _context = context;
-        _dependencies = dependencies;
-        var data = dependencies?.Latest ?? ((SqlHost)context.Host).Session;
-        Rows = new SessionRows(database, context, data, sequences) { AwaitsIntents = true };
-        _snapshot = dependencies?.Latest is null ? null : dependencies.Snapshot;
-    }
+    public SessionRows Rows { get; } = new(database, context, dependencies?.Latest ?? ((SqlHost)context.Host).Session, sequences) { AwaitsIntents = true };
 
-    public SessionRows Rows { get; }
+    public PgContext Context { get; } = context;
 
-    public PgContext Context => _context;
+    public SqlHost Host => (SqlHost)Context.Host;
 
-    public SqlHost Host => (SqlHost)_context.Host;
+    public WriteDependencies? Dependencies { get; } = dependencies;
 
-    public WriteDependencies? Dependencies => _dependencies;
-
-    public ConstraintJudge Judge => _judge ??= new(Rows) { Locks = _dependencies?.Locks, Snapshot = _snapshot };
+    public ConstraintJudge Judge => _judge ??= new(Rows) { Locks = Dependencies?.Locks, Snapshot = _snapshot };
 
     /// <summary>Those of <see cref="Judge"/>, which most writes do not need otherwise.</summary>
-    public RequiredLocks? Locks => _judge is null ? _dependencies?.Locks : _judge.Locks;
+    public RequiredLocks? Locks => _judge is null ? Dependencies?.Locks : _judge.Locks;
 
     /// <summary>The row with the defaults of the columns that it lacks, and with its generated values. It has passed NOT NULL and CHECK.</summary>
     public EncodedRecord Completed(TableDeclaration table, EncodedRecord row)
@@ -77,7 +66,7 @@ internal sealed class PgConstraints
             return isUpdated || plan.Change is null ? owner.Record : throw Judge.Breaches.Taken(table.Declaration!, key.Index, values);
         }
 
-        foreach (var (key, values) in free) _dependencies?.AddArbiter(table, key, values);
+        foreach (var (key, values) in free) Dependencies?.AddArbiter(table, key, values);
         return null;
 
         bool AssignsKey() => Judge.Of(table).Referenceable.SelectMany(key => key.Index.Parts)
@@ -88,19 +77,19 @@ internal sealed class PgConstraints
     /// <param name="isAlone">The statement is its whole transaction, so nothing can be deferred.</param>
     public void Check(List<RowChange> changes, bool isAlone)
     {
-        var hasForeignKeys = !_context.Settings.IsReplica;
+        var hasForeignKeys = !Context.Settings.IsReplica;
         if (Rows.IsFiltered) RefuseHeirs(changes);
-        if (MayTakeOverKeys(changes) && Rows.MayLackTables) RefuseHeirsOfKeys(changes);
+        if (changes is not [{ Table.HasLocalConstraints: true }, ..] && MayTakeOverKeys(changes) && Rows.MayLackTables) RefuseHeirsOfKeys(changes);
         foreach (var change in changes)
         {
-            _context.Host.CheckDeadline();
+            Host.CheckDeadline();
             Judge.CheckKeys(change, (_, name, deferral) => (change.Before is not null || deferral != Deferral.NotDeferrable) && IsDue(change, name, deferral));
         }
 
         _snapshot?.Pending = Rows.Pending;
         foreach (var change in hasForeignKeys ? changes : [])
         {
-            _context.Host.CheckDeadline();
+            Host.CheckDeadline();
             Judge.CheckReferences(change, reference => IsDue(change, reference.Key.Name, reference.Key.Deferral));
         }
 
@@ -120,7 +109,7 @@ internal sealed class PgConstraints
         var deferred = Rows.Pending.Deferred;
         foreach (var (constraint, change) in deferred.Waiting.Where(IsMeant))
         {
-            _context.Host.CheckDeadline();
+            Host.CheckDeadline();
             if (Rows.Table(change.Table.Name.Value) is not { Declaration: not null } table) continue;
             Judge.CheckKeys(change with { Table = table }, (_, name, _) => name == constraint);
             Judge.CheckReferences(change with { Table = table }, reference => reference.Key.Name == constraint);

@@ -192,13 +192,15 @@ internal sealed class PgExpressionDialect : ITypedDialect, IIndexBinder
         private void Check(CallBudget? ofFunction)
         {
             if (_statement is not null && _statement.TryGetTarget(out var running)) running.CheckDeadline();
-            var now = Environment.TickCount64;
+
+            // The limits on steps still apply while the clock stands still.
+            var now = Budget is { IgnoresTime: true } ? _checkedAt : Environment.TickCount64;
             _milliseconds += Math.Min(now - _checkedAt, MaxMillisecondsPerCheck);
             _checkedAt = now;
             if (ofFunction is not null) ofFunction.Step(now);
             else if (_milliseconds > MaxMilliseconds)
                 throw PgError.Of("57014", "an expression of the table has taken more than ten seconds for one row");
-            Budget?.AddCpu(CpuSampler.Take(now));
+            if (Budget is { IgnoresTime: false } timed) timed.AddCpu(CpuSampler.Take(now));
             Budget?.ThrowIfExceeded();
         }
     }

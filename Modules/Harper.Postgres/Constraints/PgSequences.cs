@@ -1,3 +1,4 @@
+using Harper.Actors.Agreement;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -14,7 +15,7 @@ internal sealed record SequenceIn(DatabaseName Database, SequenceDeclaration Dec
 }
 
 /// <summary>
-/// The sequences as one session uses them. The cluster decides each step of a counter at once, and no rollback takes it back. Only a sequence that the
+/// The sequences as one session uses them. Values come from the leader or from the node's ranges, and no rollback returns them. Only a sequence that the
 /// transaction has made or restarted counts in the session, since no other can see it yet.
 /// </summary>
 internal sealed class PgSequences(PgParts parts) : ISequenceCounters
@@ -48,12 +49,13 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
     public SequenceCounter Expected(SequenceIn sequence)
     {
         if (_cached.GetValueOrDefault(sequence.Id)?.TryPeek(out var next) == true) return new(next, IsGiven: false);
+        if (RangesOf(sequence)?.Peek() is { } reserved) return new(reserved, IsGiven: false);
         var stored = CounterOf(sequence);
         return _drawn.TryGetValue(sequence.Id, out var last) && last.Stored == stored ? last.Own : stored;
     }
 
     /// <summary>Whether the next value of the sequence needs a request to the leader.</summary>
-    public bool MustAsk(SequenceIn sequence) => !_cached.ContainsKey(sequence.Id) && IsCommitted(sequence);
+    public bool MustAsk(SequenceIn sequence) => !_cached.ContainsKey(sequence.Id) && IsCommitted(sequence) && RangesOf(sequence) is null;
 
     /// <summary>Keeps the values that have come with a lock grant for the next <see cref="DrawAsync"/>.</summary>
     public void Keep(SequenceIn sequence, IReadOnlyList<long> values)
@@ -75,11 +77,15 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
         }
 
         if (!_cached.Remove(sequence.Id, out var ready)) ready = [];
+
+        // The node's ranges make a cache useless, and another node's setval could not empty it.
+        if (RangesOf(sequence) is not null)
+            return await parts.Data.Writes.Sequences.DrawAsync(sequence.Database, declared, count, cancellation).ConfigureAwait(false);
         if (ready.Count < count)
         {
             var drawn = (int)Math.Max(count - ready.Count, Math.Min(declared.Cache, MostCached));
-            var before = await parts.Data.Writes.Sequences.DrawAsync(sequence.Database, declared, drawn, cancellation).ConfigureAwait(false);
-            foreach (var step in before.Following(declared).Take(drawn)) ready.Enqueue(step.Last);
+            var fresh = await parts.Data.Writes.Sequences.DrawAsync(sequence.Database, declared, drawn, cancellation).ConfigureAwait(false);
+            fresh.ForEach(ready.Enqueue);
             if (ready.Count > 0) _drawn[sequence.Id] = (new SequenceCounter(ready.Last(), IsGiven: true), CounterOf(sequence));
         }
 
@@ -126,6 +132,8 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
 
     public static OperationError OutOfBounds(SequenceDeclaration sequence, long value) => PgError.Of(
         "22003", FormattableString.Invariant($"setval: value {value} is out of bounds for sequence \"{sequence.Name}\" ({sequence.Least}..{sequence.Most})"));
+
+    private NodeSequence? RangesOf(SequenceIn sequence) => parts.Data.Writes.Sequences.RangesOf(sequence.Database, sequence.Declared);
 
     private bool IsCommitted(SequenceIn sequence) =>
         parts.Data.Databases.Find(sequence.Database)?.Engine.Catalog.Schema is { } schema

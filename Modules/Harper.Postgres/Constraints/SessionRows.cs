@@ -28,7 +28,6 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     /// <summary>Stays empty.</summary>
     private static readonly RecentRows NoRows = new();
 
-
     private Dictionary<TableName, (IntentTable[] Intents, TableDefinition Stored)>? _intents;
     private (ReadOnlyMemory<byte> Values, double Version) _lastRead;
     private bool _hasMetExpiry;
@@ -62,7 +61,7 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     private IReadView View => field ??= ((IQueryScope)data).ViewWithHiddenRows(database);
 
     public override bool Expires(TableDefinition table, RecordKey key) => _hasMetExpiry && View.TryRead(table, key, out var stored)
-        && stored.ExpiresAt is not null && !Pending.Of(database, table.Name).Rows.ContainsKey(SqlKeyOf(table, key));
+        && stored.ExpiresAt is not null && !HasWritten(table, key);
 
     public override TableDefinition? Table(string name) => View.Catalog.Find(new TableName(name));
 
@@ -81,6 +80,9 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     public bool Has(TableDefinition table, RecordKey key, bool isOwn) => !isOwn ? Read(table, key) is not null
         : Pending.Of(database, table.Name).Rows is { IsEmpty: false } own && own.GetValueOrDefault(SqlKeyOf(table, key)) is not null;
 
+    /// <summary>Whether the transaction has inserted, updated or deleted a row.</summary>
+    public bool HasWritten(TableDefinition table, RecordKey key) => Pending.Of(database, table.Name).Rows.ContainsKey(SqlKeyOf(table, key));
+
     /// <summary>The version of the stored row that was read last, or 0 for any other row.</summary>
     public double VersionOf(in EncodedRecord row) => row.Values.Equals(_lastRead.Values) ? _lastRead.Version : 0;
 
@@ -98,8 +100,7 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         return WriteCondition.AtVersion(version == 0 && Read(table, key) is { } again ? VersionOf(again) : version);
     }
 
-    /// <summary>The committed row, without the transaction's own writes.</summary>
-    public EncodedRecord? Committed(TableDefinition table, RecordKey key) => View.TryRead(table, key, out var stored) ? stored.Record : null;
+    public override EncodedRecord? Committed(TableDefinition table, RecordKey key) => View.TryRead(table, key, out var stored) ? stored.Record : null;
 
     /// <summary>Whether the committed row has another version in another snapshot.</summary>
     public bool Differs(SessionRows other, TableDefinition table, RecordKey key) =>
@@ -112,7 +113,9 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     /// <summary>Whether a table may have been written since these rows were read.</summary>
     public bool HasChanged(TableDefinition table) => data.HasChanged(database, table.Name);
 
-    public override bool HasAll(TableDefinition table) => data.Access.Databases.Find(database)?.Engine.Positions.HasOnlySomeRows(table.Name) != true;
+    /// <summary>Local constraints concern only the rows that this node has.</summary>
+    public override bool HasAll(TableDefinition table) =>
+        table.HasLocalConstraints || data.Access.Databases.Find(database)?.Engine.Positions.HasOnlySomeRows(table.Name) != true;
 
     /// <summary>A copy that outlives the snapshot, with the long texts that are stored beside the row.</summary>
     public EncodedRecord Detached(EncodedRecord row)

@@ -26,7 +26,9 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
     private readonly PgTransaction _transaction = session.Transaction;
     private readonly IDatabaseDirectory _databases = session.Parts.Data.Databases;
     private readonly CancellationToken _cancellation = portal.Cancelling.Token;
-    private readonly HashSet<WantedLock> _held = [];
+
+    /// <summary>A table that is converted during the wait for its lock must be locked again, in the other lock table.</summary>
+    private readonly HashSet<(WantedLock Lock, bool IsLocal)> _held = [];
 
     private bool IsOfWholeDatabase => _statement is CreateDatabase or Drop { Kind: PgKind.Database or PgKind.Schema };
 
@@ -38,11 +40,12 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
             || _statement is CreateDatabase { Kind: PgKind.Database } or Drop { Kind: PgKind.Database } or Maintain { Tag: "VACUUM" };
         if (standsAlone && (_transaction.IsInBlock || _transaction.Pending.HasChanges))
             throw PgError.Of("25001", $"{_statement.Tag}{(isConcurrent ? " CONCURRENTLY" : "")} cannot run inside a transaction block");
-        await _transaction.Locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), _cancellation).ConfigureAwait(false);
+        await _transaction.Locks.TryFindNamesAsync(_cancellation).ConfigureAwait(false);
         if (_statement is Maintain maintain) return await MaintainAsync(maintain).ConfigureAwait(false);
         if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", $"cannot execute {_statement.Tag} in a read-only transaction");
         if (IsOfTemporaryObjects()) return await ChangeTemporaryAsync().ConfigureAwait(false);
         if (await OpenDatabaseAsync().ConfigureAwait(false) is not { } database) return _statement.Tag;
+        _transaction.Replication.Note(database.Name);
         PolicyEdits.CheckRoles(_statement, id => session.Parts.Roles().Any(role => role.Allows.Id == id));
         if (_statement is MaterializedViewDefinition view) return await MaterializeAsync(database, view).ConfigureAwait(false);
         if (_statement is CreateIndex index && isLast && !_transaction.IsInBlock && !_transaction.Pending.HasChanges)
@@ -74,6 +77,7 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
             };
             edit(draft);
             TypePropagation.Apply(draft);
+            PublicationDependencies.Apply(draft, _statement, session.Parts.Data.ClusterRuns);
             TemporaryDefinitions.Check(draft, _statement);
             ExportConflicts.Warn(draft);
             WarnOfWiderGrants(database, draft);
@@ -88,17 +92,39 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
                 throw PgError.NotServed($"{extended} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             if (rows.AddsCounters && !session.Parts.Data.ClusterRuns(ClusterVersion.V050))
                 throw PgError.NotServed("a counter column while a member may run a release before 0.5.0", "upgrade and connect all nodes");
+            if (rows.AddsLocalConstraints || rows.ConvertsTables) TableOptions.RefuseOtherReleases(session.Parts.Data.ClusterVersion, rows);
             var isPermanent = !rows.Names.All(draft.IsTemporary);
             if (isPermanent) _transaction.Pending.AdmitDefinition(database.Name);
             if (_statement is not Comment) session.Triggers.RefuseInUse(_statement.Tag, database.Name, rows.Names);
+            if (isPermanent) await RequireRangeOwnersAsync(database, draft, rows, cancellation).ConfigureAwait(false);
+            if (isPermanent && _held.Count == 0 && _transaction.Pending.Schema is null)
+                await _transaction.Fences.RequireLostSchemaAsync(database, cancellation).ConfigureAwait(false);
             if (isPermanent && await LockAsync(database.Name, rows, cancellation).ConfigureAwait(false)) continue;
             if (triggers is not null && await triggers.FireBeforeAsync(draft).ConfigureAwait(false)) continue;
             if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, cancellation).ApplyAsync(rows).ConfigureAwait(false);
+            if (_statement is Drop { Kind: PgKind.Database }) await new SlotStore(session.Parts.Data, database).DropAllAsync().ConfigureAwait(false);
             foreach (var (state, words) in draft.Notices) Tell(state, words);
             if (triggers is not null) await triggers.FireAfterAsync().ConfigureAwait(false);
             return _statement is CreateTableAs { HasData: true } create && rows.Changed is not []
                 ? await FillAsync(create, draft.Database, draft.NameFor(create.Name), portal.Values(lowering.Context)).ConfigureAwait(false) : _statement.Tag;
         }
+    }
+
+    /// <summary>Refuses to invalidate the sequence ranges of an absent node (ADR 71). A conversion needs all nodes anyway.</summary>
+    private async Task RequireRangeOwnersAsync(IDatabaseHandle database, SchemaDraft draft, RowConsequences rows, CancellationToken cancellation)
+    {
+        if (rows.ConvertsTables) return;
+        var (stored, sequences) = (database.Engine.Catalog, session.Parts.Data.Writes.Agreed!.Sequences);
+        if (stored.HasLocalLocks && Core.Constraints.LocalSequence.FindInvalidated(stored.Schema, draft.Before, draft.Schema) is { } altered)
+            await sequences.RequireAllNodesAsync(database, "alter", altered, cancellation).ConfigureAwait(false);
+        foreach (var change in rows.Changed.Where(change => change.Before is null))
+        {
+            if (Core.Constraints.LocalSequence.FindRecreated(stored, draft.Schema, change.After) is { } recreated)
+                await sequences.RequireAllNodesAsync(database, "re-create", recreated, cancellation).ConfigureAwait(false);
+        }
+
+        if (stored.HasLocalLocks && Core.Constraints.LocalSequence.FindNewlyAttached(stored.Schema, draft.Before, draft.Schema) is { } attached)
+            await sequences.RequireAllNodesToAttachAsync(database, attached, cancellation).ConfigureAwait(false);
     }
 
     private async Task<string> MaintainAsync(Maintain maintain)
@@ -160,7 +186,11 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
             await _transaction.Locks.LockTableAsync(name, new TableName(""), LockMode.AccessExclusive, _cancellation).ConfigureAwait(false);
         var (database, isNew) = _databases.Find(name) is { } found ? (found, false) : await _databases.CreateAsync(name).ConfigureAwait(false);
         if (isNew && !isOwn) await HideAsync(database).ConfigureAwait(false);
-        await _transaction.Locks.CatchUpAsync(name, _cancellation).ConfigureAwait(false);
+        // Applications repeat CREATE … IF NOT EXISTS at each start, also at a site without its link.
+        if (!isOwn || !_statement.IsConditional || !database.Engine.Catalog.HasLocalLocks)
+            await _transaction.Locks.CatchUpAsync(name, _cancellation).ConfigureAwait(false);
+        else if (_statement is Drop or Alter)
+            await _transaction.Locks.TryAskLeaderAsync(_cancellation).ConfigureAwait(false);
         return database;
     }
 
@@ -196,7 +226,7 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
             .Concat(rows.Related.Select(name => WantedLock.OfTable(database, new TableName(name), ofParents)))
             .Concat(rows.Sources.Select(name => WantedLock.OfTable(database, new TableName(name), LockMode.AccessShare)))
             .Where(one => _transaction.Pending.Temporary is null || !TemporaryObjects.HasPrefix(one.Name.Table))
-            .Where(_held.Add).ToList();
+            .Where(one => _held.Add((one, _transaction.Locks.IsLocal(one)))).ToList();
         return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, cancellation).ConfigureAwait(false);
     }
 
@@ -228,7 +258,8 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
     }
 
     private bool AvoidsRewrite(IDatabaseHandle database, string table) =>
-        database.Engine.Counts.Rows.GetValueOrDefault(new TableName(table)) > MostRewrittenRows && session.Parts.Data.ClusterRuns(ClusterVersion.V040);
+        database.Engine.Catalog.Find(new TableName(table)) is { HasLocalConstraints: true }
+        || (database.Engine.Counts.Rows.GetValueOrDefault(new TableName(table)) > MostRewrittenRows && session.Parts.Data.ClusterRuns(ClusterVersion.V040));
 
     /// <summary>Writers go on while a constraint is validated that already holds for their writes.</summary>
     private LockMode ModeFor(RowConsequences rows) => _statement switch

@@ -28,9 +28,19 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         }
         catch (OperationError broken) when (broken.Violation is not null)
         {
+            foreach (var change in rows.Changed) RefuseConcurrentDdl(change.Before);
             using var host = session.HostOf(statement, cancellation);
             throw Violations.OfStoredRows(broken, _transaction.ContextOf(host), draft.Schema.Table(broken.Violation.Table));
         }
+    }
+
+    /// <summary>A local lock does not stop DDL on other nodes. The commit would fail, and until then the rows have other columns than expected.</summary>
+    private void RefuseConcurrentDdl(TableDeclaration? table)
+    {
+        if (table is not { Placement.HasLocalConstraints: true, RowKey: var key }) return;
+        var expected = _transaction.Pending.Schema?.Changes.BaseVersionOf(key) ?? draft.Before.Versions.GetValueOrDefault(key);
+        var stored = session.Parts.Data.Databases.Require(_database, 404).Engine.Catalog.Schema;
+        if (stored.Versions.GetValueOrDefault(key) != expected) throw PgTransaction.Overtaken();
     }
 
     /// <summary>A stage has judged all but the foreign keys. The leader validates again only if rows have changed since this snapshot.</summary>
@@ -49,10 +59,17 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
     }
 
     /// <summary>A deferred check knows its row by the present columns, so it cannot wait until they have changed.</summary>
-    private PendingRows WithoutChecksOf(HashSet<TableName> tables)
+    private async Task<PendingRows> WithoutChecksOfAsync(HashSet<TableName> tables)
     {
         var due = _transaction.Pending.Deferred.Waiting.Where(check => tables.Contains(check.Change.Table.Name)).Select(check => check.Constraint);
         if (due.Distinct().ToList() is not [_, ..] names) return _transaction.Pending;
+        // The leader will not check local constraints again, so these checks need their locks.
+        if (_transaction.Pending.Deferred.Waiting.Exists(check => check.Change.Table.HasLocalConstraints))
+        {
+            return await PgConstraintModes.CheckAsync(session.Parts, _transaction, session.Caller, _transaction.Pending, names, cancellation)
+                .ConfigureAwait(false);
+        }
+
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var constraints = new PgConstraints(_database, _transaction.ContextOf(host));
         constraints.JudgeDeferred(names);
@@ -61,14 +78,22 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
 
     private async Task RewriteAsync(RowConsequences rows)
     {
-        var pending = WithoutChecksOf(rows.Folded);
+        var pending = await WithoutChecksOfAsync([.. rows.Folded, .. rows.Kept]).ConfigureAwait(false);
         var changes = pending.Schema?.Changes ?? PendingSchema.None;
         foreach (var (to, from) in draft.OldNames) changes = changes.HavingRenamed(from, to);
+        foreach (var (_, table) in rows.Changed.Where(change => change.Before?.Name != change.After.Name))
+            await _transaction.Fences.ReuseNameAsync(_database, table, session.Caller, cancellation).ConfigureAwait(false);
         foreach (var change in rows.Defaulted) await StoreDefaultsAsync(change).ConfigureAwait(false);
+        foreach (var (_, table) in rows.Changed.Except(rows.Rewritten)
+            .Where(change => change is { DropsColumns: true, After.Placement.HasLocalConstraints: true }))
+            draft.Put(draft.Table(table.Name) with { ColumnDrop = _transaction.Replication.ColumnDropIn(_database) });
         var temporary = new TemporaryRewrite(session);
         foreach (var change in rows.Rewritten)
         {
             var life = change.Before!.Life;
+            var fencedAt = await _transaction.Fences.CreateAsync(_database, life.Table, session.Caller, cancellation).ConfigureAwait(false);
+            RefuseConcurrentDdl(change.Before);
+            _transaction.Replication.RefuseMergedRows(_database, change.Before, pending);
             if (life is { Began: 0, Stage: null } && !rows.Folded.Contains(new TableName(change.Before.Name)))
             {
                 draft.Put(change.After.Emptied());
@@ -82,14 +107,16 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
                 continue;
             }
 
+            if (life.Began != 0) _transaction.Isolation?.RefuseOutdatedWrites(_database, new TableName(change.Before.Name), pending);
             var stage = _transaction.BeginStage(_database, change.After, session.Caller);
             await CopyAsync(change, stage.AddAsync).ConfigureAwait(false);
             draft.Put(await stage.FinishAsync().ConfigureAwait(false));
-            if (life.Began != 0) changes = changes.HavingRead(life.Table, stage.ReadAt);
+            if (life.Began != 0) changes = changes.HavingRead(life.Table, fencedAt ?? stage.ReadAt);
         }
 
+        PublicationDependencies.MarkRewrites(draft, rows);
         foreach (var (before, after) in rows.Changed)
-            if (before is not null && before.Triggers != after.Triggers && rows.Written.Contains(before.Name)) pending = pending.UnderTriggersOf(before, after);
+            if (before is not null && rows.Written.Contains(before.Name)) pending = pending.UnderFormOf(before, after);
         _transaction.Define(pending.Under(_database, changes.With(draft.Before, draft.Schema), rows.Folded));
         temporary.Finish(_database, statement, cancellation);
     }
@@ -101,11 +128,19 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         using var own = session.HostOf(statement, cancellation);
         var lowering = await PgLowering.OfAsync(statement, _transaction.ContextOf(own), [], []).ConfigureAwait(false);
 
-        // The defaults are constant, so the rewrite of one row gives those of all.
-        await foreach (var (row, _) in WholeTable.RowsAsync(whole, table, _transaction.Pending.Of(table)).Take(1).ConfigureAwait(false))
+        var rows = await WholeTable.RowsAsync(whole, table, _transaction.Pending.Of(table)).Take(1).Select(found => new RowAtHand(found.Item1, []))
+            .ToListAsync(cancellation).ConfigureAwait(false);
+        var after = change.After;
+        if (after.Placement.HasLocalConstraints)
         {
-            var sample = await new RewrittenRows(draft, change, table).OfAsync([new RowAtHand(row, [])], 0, lowering).FirstAsync(cancellation)
-                .ConfigureAwait(false);
+            // Other nodes may have rows even if this one has none. NOT NULL is validated afterwards.
+            rows = [new RowAtHand(EncodedRecord.Empty, [])];
+            after = after with { Columns = [.. after.Columns.Select(column => column with { IsRequired = false })] };
+        }
+
+        // The defaults are constant, so the rewrite of one row gives those of all.
+        await foreach (var sample in new RewrittenRows(draft, change with { After = after }, table).OfAsync(rows, 0, lowering).ConfigureAwait(false))
+        {
             foreach (var column in change.After.Columns.Where(column => column.Number > change.Before.LastColumn))
             {
                 var value = StoredValues.In(sample, column.Name);

@@ -36,7 +36,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
     {
         using var host = session.HostOf(copy, default);
         var plan = new WriteLowering(copy, await PgLowering.OfAsync(copy, session.Transaction.ContextOf(host), [], null).ConfigureAwait(false));
-        if (LargeTransaction.CanHaveIntents(plan.Table.Definition)) StatementWriter.Open(plan, host.Session);
+        if (plan.Table.Definition is { HasLocks: true, Declaration: not null }) StatementWriter.Open(plan, host.Session);
         _replies.BeginCopy(isIn: true, format, [.. plan.Inserted!.Select(column => new PgField(column.Name, column.Type))]);
         return plan;
     }

@@ -43,6 +43,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <inheritdoc cref="PgContext.Sessions"/>
     public ISessionControl? Sessions { get; init; }
 
+    public IMergeReports? Merges { get; init; }
+
     /// <summary>Null if the transaction belongs to no session.</summary>
     public SessionNotifications? Notifications { get; init; }
 
@@ -50,6 +52,12 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     {
         get => _now.Notifications;
         set => _now = ReferenceEquals(value, _now.Notifications) ? _now : _now with { Notifications = value };
+    }
+
+    public LockedRows LockedRows
+    {
+        get => _now.LockedRows;
+        set => _now = _now with { LockedRows = value };
     }
 
     public IEnumerable<PgPortal> Portals { get; init; } = [];
@@ -61,6 +69,10 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public PgLocks Locks => field ??= new(parts, this);
 
     public LargeTransaction Large => field ??= new(parts, this);
+
+    public RewriteFences Fences => field ??= new(parts, Locks);
+
+    public SeenReplication Replication { get; } = new(parts);
 
     public IntentWaits IntentWaits => field ??= new(parts, this);
 
@@ -100,7 +112,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public PendingRows Pending => _now.Pending;
 
-    public long Bytes => Pending.Bytes + Pending.Deferred.TriggerBytes + _repeatedBytes + PendingNotifications.MemoryBytes;
+    public long Bytes => Pending.Bytes + Pending.Deferred.TriggerBytes + _repeatedBytes + PendingNotifications.MemoryBytes + LockedRows.Bytes;
 
     /// <summary>False: it ends with its query, or at the next Sync.</summary>
     public bool IsInBlock { get; set; }
@@ -121,6 +133,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         Counters = Sequences,
         Cursors = Cursors,
         Sessions = Sessions,
+        Merges = Merges,
         Notifications = Notifications,
     };
 
@@ -189,6 +202,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         _savepoints.Clear();
         Locks.EndTransaction();
         Sequences.EndTransaction(Pending.Temporary?.Schema);
+        Replication.Clear();
         Large.Dispose();
         Isolation?.Dispose();
         (Isolation, HasQueried) = (null, false);
@@ -257,7 +271,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>Removes the rows that transactions have gathered, and have not committed. None may be open.</summary>
     public async ValueTask DiscardStagesAsync()
     {
-        if (_stages is [] && !Large.HasLeftovers) return;
+        if (_stages is [] && !Large.HasLeftovers && Fences.IsEmpty) return;
+        await Fences.DropAsync().ConfigureAwait(false);
         foreach (var stage in _stages) await stage.DiscardAsync().ConfigureAwait(false);
         await Large.DiscardAsync().ConfigureAwait(false);
         _stages.Clear();
@@ -280,6 +295,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public async ValueTask CommitAsync(Caller caller)
     {
         ImmutableList<string>? channels = null, committed = null;
+        var altered = Pending.Schema is { } declared ? parts.Data.Databases.Find(declared.Database) : null;
+        var earlierSchema = altered?.Engine.Catalog.Schema;
         try
         {
             Locks.RefuseLost();
@@ -296,6 +313,10 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
             RollBack();
             if (channels is not null) Notifications!.SetChannels(committed);
         }
+
+        if (altered is null || !parts.Data.Writes.Agreed!.Sequences.MustAnnounce(altered, earlierSchema!)) return;
+        await Locks.TellReleasesAsync().ConfigureAwait(false);
+        await parts.Data.Writes.Agreed.Sequences.RefillEverywhereAsync(altered).ConfigureAwait(false);
     }
 
     /// <summary>No client can cancel a commit, since it would not learn what became of it.</summary>
@@ -307,7 +328,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         var target = notifying is null ? pending.Schema?.Database ?? pending.First?.Database : new DatabaseName(Settings.Database);
         if (target is not { } name) return default;
         var (writes, database) = parts.Data.Writes.Begin(name, 404);
-        var declarations = pending.Schema?.Changes.HavingReceived(database.Engine.Catalog.Schema, database.Engine.Readable);
+        var received = database.Engine.Readable;
+        var declarations = pending.Schema?.Changes.HavingReceived(database.Engine.Catalog.Schema, received, Replication.In(name, received));
         foreach (var write in declarations?.Writes ?? []) writes.Add(write);
         if (pending.Schema is var (_, changes) && database.Engine.Catalog is var stored)
             foreach (var write in Sequences.WritesOfCommit(stored.Schema, changes.Over(stored.Schema))) writes.Add(write);
@@ -358,8 +380,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     private OperationError Described(OperationError broken, Caller caller, int status)
     {
-        using var host = TransactionHosts.Open(parts, caller, "", Pending);
-        host.Begin(CancellationToken.None);
+        using var host = TransactionHosts.Open(parts, caller, "", Pending, CancellationToken.None);
         return Violations.Described(broken, ContextOf(host), status);
     }
 
@@ -368,7 +389,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     {
         // Deferred checks are left to the leader, unless it lacks their snapshot, would skip them, or finds one of their locks busy.
         var pending = Pending;
-        if (Isolation is not null || !pending.UncheckedTables.IsEmpty) pending = await CheckDeferredAsync(caller, pending).ConfigureAwait(false);
+        var skipsChecks = !pending.UncheckedTables.IsEmpty
+            || (pending.Schema is not null && pending.Deferred.Waiting.Exists(check => check.Change.Table.HasLocalConstraints));
+        if (Isolation is not null || skipsChecks) pending = await CheckDeferredAsync(caller, pending).ConfigureAwait(false);
         if (Isolation is { } isolation) await isolation.ValidateAsync(Locks, pending, caller).ConfigureAwait(false);
         await Restarts.RunAsync(parts, this, AttemptAsync, default).ConfigureAwait(false);
 
@@ -402,5 +425,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         public PendingNotifications Notifications { get; init; } = PendingNotifications.None;
 
         public SessionSets SessionSets { get; init; } = SessionSets.None;
+
+        public LockedRows LockedRows { get; init; } = LockedRows.None;
     }
 }

@@ -80,12 +80,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private async ValueTask<PgStatementLocks> BeginAsync(bool isOptimistic, CancellationToken cancellation)
     {
         if (_successor is not null) await BeginStepsAsync(_successor).ConfigureAwait(false);
-        var locks = new PgStatementLocks(session, prepared.Statement, cancellation)
-        {
-            Prepared = prepared,
-            Values = values,
-            CallsRoutines = _callsRoutines,
-        };
+        var locks = new PgStatementLocks(session, prepared, cancellation) { Values = values, CallsRoutines = _callsRoutines };
         var offered = Steps is not null ? LockStrategy.Stepwise : !isOptimistic ? LockStrategy.Deferred
             : prepared.Statement is PgStatement.CopyIn or PgStatement.Insert { Conflict: null } ? LockStrategy.Blind : LockStrategy.Optimistic;
         await locks.BeginAsync(offered).ConfigureAwait(false);
@@ -114,6 +109,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             Sequences = _sequences,
             Counters = session.Transaction.Sequences,
             Notifications = session.Notifications,
+            Merges = session.Merges,
         };
         _sequences.BeginRun();
         return session.Parts.Statements.BindAsync(prepared, session, context, values);
@@ -143,12 +139,10 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             var lookup = plan.Inserted is null ? bound.Lowering.LookupOf(plan.Change!.Query) : null;
             var found = lookup is null ? null : await locks.FindAndLockAsync(plan, lookup).ConfigureAwait(false);
             var constraints = new PgConstraints(plan.Table.Database, context, _sequences, locks.Track(plan, context));
-            step = new SingleStep(session, prepared, plan, constraints, cancellation)
+            step = new SingleStep(session, prepared, plan, locks, constraints, cancellation)
             {
                 IsAlone = isAlone,
-                IsBlind = locks.Strategy == LockStrategy.Blind,
                 MayOverflow = !_hasAnswered && !bound.Lowering.NestsStatements,
-                Outer = _callsRoutines ? locks.Outer : null,
                 ByKey = (lookup, found),
             };
             step.BeginAttempt(plan, bound.Lowering);

@@ -42,9 +42,8 @@ internal sealed class StatementRunner(PgSession session)
             }
 
             result.Temporary = _transaction.Pending.Temporary;
-            var locks = new PgStatementLocks(session, statement, cancellation)
+            var locks = new PgStatementLocks(session, prepared, cancellation)
             {
-                Prepared = prepared,
                 Decoder = DecoderOf(values, result),
                 CaughtUp = session.Routines.Snapshot?.CaughtUp,
             };

@@ -99,8 +99,10 @@ internal sealed class NotificationFeed(IDatabaseDirectory databases, IDatabaseHa
         }
     }
 
-    private static bool HasNoGap(Dictionary<NodeName, double> read, ReplicationPositions positions) =>
-        positions.Floor.All(floor => !AgreedOrigin.Is(floor.Key) || floor.Value <= read.GetValueOrDefault(floor.Key));
+    private bool HasNoGap(Dictionary<NodeName, double> read, ReplicationPositions positions) =>
+        positions.Floor.All(floor => !MayNotify(floor.Key) || floor.Value <= read.GetValueOrDefault(floor.Key));
+
+    private bool MayNotify(NodeName origin) => AgreedOrigin.Is(origin) || database.Engine.Catalog.HasLocalLocks;
 
     private async Task FollowAsync(LogFollower log)
     {
@@ -124,7 +126,7 @@ internal sealed class NotificationFeed(IDatabaseDirectory databases, IDatabaseHa
             return;
         }
 
-        if (database.Engine.Positions.ReceivesFilteredRows)
+        if (database.Engine is { Positions.ReceivesFilteredRows: true, Catalog.IsFullyLocal: false })
         {
             Fail("this node now receives the database through a row filter");
             return;
@@ -149,7 +151,7 @@ internal sealed class NotificationFeed(IDatabaseDirectory databases, IDatabaseHa
     private void Queue(LoggedTransaction entry)
     {
         var (version, origin) = entry.Stamp;
-        if (!AgreedOrigin.Is(origin) || version <= _read.GetValueOrDefault(origin)) return;
+        if (version <= _read.GetValueOrDefault(origin)) return;
         var batch = NotificationBatch.FindIn(entry);
         if (batch is not null) _queue.Append(batch);
         if (batch is not null || !double.IsNaN(entry.Previous)) _read[origin] = version;

@@ -51,7 +51,7 @@ internal sealed class SessionNotifications(PgSession session) : ISessionNotifica
                 break;
             case { Tag: "LISTEN", Channel: { } channel } when !channels.Contains(channel):
                 if (!MayListen()) throw PgError.Of("42501", "permission denied for LISTEN: it needs read access to the database without row-level security");
-                if (Database?.Engine.Positions.ReceivesFilteredRows == true)
+                if (Database?.Engine is { Positions.ReceivesFilteredRows: true, Catalog.IsFullyLocal: false })
                     throw PgError.NotServed("LISTEN on an edge node with a row filter", "notifications are not sent to it, so connect to a hub");
                 if (channels.Count >= PgLimits.Channels) throw PgError.Of("54000", $"a connection listens on at most {PgLimits.Channels} channels");
                 Change(channels.Add(channel));
@@ -90,7 +90,7 @@ internal sealed class SessionNotifications(PgSession session) : ISessionNotifica
     public async Task PrepareListeningAsync(ImmutableList<string> channels)
     {
         if (!channels.Except(_channels).Any()) return;
-        await Transaction.Locks.TryCatchUpAsync(Name, default).ConfigureAwait(false);
+        await Transaction.Locks.TryFindNamesAsync(default).ConfigureAwait(false);
         if (Database is null) await CreateCatalogAsync().ConfigureAwait(false);
         if (_listening is var (current, listener))
         {
@@ -159,8 +159,9 @@ internal sealed class SessionNotifications(PgSession session) : ISessionNotifica
     {
         if ((rows.Schema?.Database ?? rows.First?.Database ?? Name) != Name)
             throw PgError.NotServed("NOTIFY in a transaction that writes to another database", "connect to that database, or commit between them");
-        if (rows.First?.Table is { } table && table.Allows(TableFeature.MixedTransaction))
-            throw PgError.NotServed($"NOTIFY in a transaction that writes to the eventually consistent table \"{table.Name}\"", "commit between them");
+        if (rows.First?.Table is { HasLocks: false } table)
+            throw PgError.NotServed($"NOTIFY in a transaction that writes to the eventually consistent table \"{table.Name}\"",
+                "commit between them, or give the table constraints = local");
     }
 
     /// <summary>A database gets its hidden tables with its first catalog row. That commit also checks the versions of the members.</summary>

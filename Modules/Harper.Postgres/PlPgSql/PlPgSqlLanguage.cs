@@ -1,4 +1,3 @@
-using Harper.Core.Identity;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 
@@ -18,7 +17,7 @@ internal sealed class PlPgSqlLanguage : IRoutineLanguage
             var routine = new BoundRoutine(transaction.Settings.Database, PlRoutine.Inline(block.Code), [], PgType.Void);
 
             // Declarations and simple expressions name types and functions without a statement that would catch up for them.
-            await transaction.Locks.TryCatchUpAsync(new DatabaseName(routine.Database), cancellation).ConfigureAwait(false);
+            await transaction.Locks.TryFindNamesAsync(cancellation).ConfigureAwait(false);
             using (var host = session.HostOf(block, cancellation)) Instance.Validate(routine.Declaration, transaction.ContextOf(host));
             var context = new PgContext(host: null, transaction.Settings, transaction.Began);
             await session.Routines.CallAsync(new RoutineCall(routine, [], context, cancellation)).ConfigureAwait(false);

@@ -133,8 +133,7 @@ internal sealed class SessionPlHost(PgSession session, RoutineCall call) : IPlHo
     private PgContext Open()
     {
         _schemaVersion = session.Parts.Statements.SchemaVersion();
-        _host = TransactionHosts.Open(session.Parts, session.Caller, call.Declaration.Name, _transaction.Pending);
-        _host.Begin(call.Cancellation);
+        _host = TransactionHosts.Open(session.Parts, session.Caller, call.Declaration.Name, _transaction.Pending, call.Cancellation);
         return _transaction.ContextOf(_host);
     }
 

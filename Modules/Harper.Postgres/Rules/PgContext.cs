@@ -50,6 +50,9 @@ internal sealed class PgContext(ISqlHost? host, PgSettings settings, DateTimeOff
     public ISessionControl? Sessions { get; init; }
 
     /// <inheritdoc cref="Sessions"/>
+    public IMergeReports? Merges { get; init; }
+
+    /// <inheritdoc cref="Sessions"/>
     public ISessionNotifications? Notifications { get; init; }
 
     /// <summary>The sessions and locks of the cluster. A statement fetches them once, so that its joins agree.</summary>

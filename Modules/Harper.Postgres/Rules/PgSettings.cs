@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Harper.Core.Operations;
+using Harper.Core.Postgres;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
@@ -46,6 +47,9 @@ internal sealed record PgSettings(string User, string Database)
         ["max_identifier_length"] = ("63", []),
         ["max_prepared_transactions"] = ("0", []),
         ["max_index_keys"] = ("32", []),
+        ["max_replication_slots"] = ($"{PgLimits.ReplicationSlots}", []),
+        ["wal_level"] = ("logical", []),
+        ["data_directory_mode"] = ("0700", []),
         ["in_hot_standby"] = ("off", []),
         ["role"] = ("none", []),
         ["session_authorization"] = ("", []),

@@ -115,6 +115,7 @@ internal sealed class DdlAudit(PgSession session)
             Alter alter => [alter.Name],
             Comment comment => [comment.Name],
             TriggerDefinition trigger => [trigger.Table],
+            PublicationDefinition publication => publication.Publications.ConvertAll(name => new[] { name }),
             Drop drop => drop.Objects,
             Truncate truncate => truncate.Objects,
             _ => [],

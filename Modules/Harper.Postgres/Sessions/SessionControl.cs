@@ -11,6 +11,8 @@ internal sealed class SessionControl(PgSession session) : ISessionControl
 
     private readonly ClusterSessions _cluster = session.Parts.Sessions;
 
+    public ISlotControl Slots => session.Slots;
+
     public void Warn(string message) => session.Warn(message);
 
     public async Task<ClusterActivity> ReadAsync()

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Runtime.CompilerServices;
+using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Permissions;
@@ -14,8 +15,10 @@ internal static class TransactionHosts
     private static readonly ConditionalWeakTable<PendingSchema, Tuple<Caller, Caller>> LastOwner = [];
 
     /// <summary>Opens a host that sees a transaction's schema changes and its session's temporary objects.</summary>
+    /// <param name="snapshot">Null reads the latest rows.</param>
     /// <param name="spare">A cleared host, which is used again if it has the same caller.</param>
-    public static SqlHost Open(PgParts parts, Caller caller, string text, PendingRows pending, SqlHost? spare = null)
+    public static SqlHost Open(
+        PgParts parts, Caller caller, string text, PendingRows pending, CancellationToken cancellation, SharedSnapshot? snapshot = null, SqlHost? spare = null)
     {
         var temporary = pending.Temporary;
         if (temporary is not null) caller = OwnerOf(temporary, caller);
@@ -23,6 +26,8 @@ internal static class TransactionHosts
         host.Session.OpensUnpopulatedViews = true;
         host.Session.PendingSchema = pending.Schema;
         host.Session.TemporarySchema = temporary is null ? null : (temporary.Database, temporary.Overlay);
+        host.Session.Snapshot = snapshot?.Share();
+        host.Begin(cancellation);
         return host;
     }
 

@@ -56,7 +56,7 @@ internal sealed class ReadLeaseOperations(DataAccess data) : IOperationFamily
     /// <returns>Whether the other nodes have to confirm the setting.</returns>
     private async Task<bool> SetForTableAsync(OperationCall call, IDatabaseHandle database, TableName name, bool? setting, CancellationToken cancellation)
     {
-        var table = database.Engine.Catalog.Find(name) ?? throw DatabaseLookup.NoTable(database.Name, name, 404);
+        var table = database.Require(name, 404);
         if (setting == true && !table.IsAgreed) throw OperationError.Bad(ReadLeaseOption.NeedsConsistency(name.Value));
         if (table.Declaration is null && call.Origin != CallOrigin.Socket && !call.Fields.Has(ReplicatedFlag.Name) && data.SharesAgreedTables())
             throw OperationError.Bad("Every node needs the setting of a table, or it goes on serving stale reads: send 'replicated': true");

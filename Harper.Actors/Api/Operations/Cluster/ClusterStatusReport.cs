@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Certificates;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Metrics;
@@ -36,6 +37,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
     public Action<Utf8JsonWriter>? WriteConsensus { get; init; }
 
     public Func<IEnumerable<string>> CertificateAlarms { get; init; } = () => [];
+
+    public Func<IEnumerable<ExpiringCertificate>> ExpiringCertificates { get; init; } = () => [];
 
     public Func<IEnumerable<string>> OtherAlarms { get; init; } = () => [];
 
@@ -187,6 +190,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         foreach (var text in LinkReport.Alarms(snapshot.Plan, board)) yield return new(PartStatus.Warning, "link", text);
         foreach (var text in MessageAlarms().Concat(TrimAlarms(snapshot.Settings.Self))) yield return new(PartStatus.Warning, "link", text);
         foreach (var text in CertificateAlarms()) yield return new(PartStatus.Error, "certificate", text);
+        foreach (var (hasExpired, text) in ExpiringCertificates()) yield return new(hasExpired ? PartStatus.Error : PartStatus.Warning, "certificate", text);
         foreach (var text in OtherAlarms()) yield return new(PartStatus.Error, "node", text);
         foreach (var route in snapshot.Routes.Problems) yield return new(PartStatus.Warning, "route", $"A route is skipped: {route.Problem}");
         if (!_status.IsAvailable) yield return new(PartStatus.Warning, "availability", "Its availability is set to Unavailable");

@@ -65,7 +65,7 @@ internal sealed class LifeOperations(NodeLife life) : IOperationFamily
         if (life.Facts is { State: not NodeState.Removed, IsDeleted: false })
             throw new OperationError(409, $"{life.Parts.Self} was not removed from a cluster: run_alone follows remove_node");
         await life.RunAloneAsync(cancellation).ConfigureAwait(false);
-        return OperationAnswer.Message($"{life.Parts.Self} takes writes on its own. No other node gets them, and they are set aside if it rejoins");
+        return OperationAnswer.Message($"{life.Parts.Self} now runs standalone. Its writes are not replicated, and are set aside if it rejoins");
     }
 
     private async ValueTask<OperationAnswer> DrainAsync(OperationCall call, CancellationToken cancellation)

@@ -78,10 +78,10 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     private string GivenUp(NodeName name, DrainOutcome outcome, RemovalOptions options)
     {
         if (outcome == DrainOutcome.Unable && !options.IsForced)
-            return $"{name} cannot drain, so it may go on taking writes that no other node gets: take its clients away, and stop it";
+            return $"{name} cannot drain, so it may still accept writes, which are not replicated. Move its clients to other nodes, and stop it";
         var tables = string.Join(", ", spread.DependingOn([name]));
-        return $"{name} has not drained. Given up are the writes that it had not passed on"
-            + (tables.Length > 0 ? $", and the records of {tables} that it alone holds" : "") + ". If it still has its disk, hand_in_writes there brings them";
+        var records = tables.Length > 0 ? $", and the records of {tables} that have no other replica," : "";
+        return $"{name} has not drained. Unreplicated writes{records} are lost unless you run 'harper hand_in_writes' there";
     }
 
     /// <summary>A removed node rejoins empty (rule 25), so the records that it alone holds would be lost to the cluster.</summary>

@@ -24,7 +24,7 @@ internal sealed record ConflictQuestion(Dictionary<string, string[]> Tables, Gui
 internal sealed record GatheredConflicts(List<Conflict> Conflicts, bool IsCut, List<NodeFailure> Unreached);
 
 /// <summary>
-/// The lists of conflicts of all members as one. A conflict is kept only by the node that won it, and shown to those that get its table from there.
+/// The lists of conflicts of all members as one. A conflict is kept only by the node that noticed it, and shown to those that get its table from there.
 /// </summary>
 internal sealed class ConflictLists(IDatabaseDirectory databases, MembershipView view, OtherNodes others)
 {

@@ -275,6 +275,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         var sight = caller.Sight;
         var seen = databases.All.Where(database => !database.Name.IsSystem && sight.Sees(database.Name));
         databases.RequireOpen(sight.Sees);
+        if (databases.IsJoining()) throw Core.Positions.ReplicaErrors.Joining();
         var counts = await CountAsync(seen, null, exactCount, caller, cancellation).ConfigureAwait(false);
         return writer =>
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Users;
 using Harper.Core.Identity;
@@ -72,7 +73,8 @@ public sealed class RoleOperations(IUserStore users, UserChanges changes, IDatab
         writer.WriteEndArray();
     });
 
-    private void Check(OperationCall call, string name) => new RolePermissionCheck(CatalogOf, isOperation).Check(call.Fields, name);
+    private void Check(OperationCall call, string name) =>
+        new RolePermissionCheck(CatalogOf, isOperation) { ConfirmAbsence = databases.ConfirmAbsence }.Check(call.Fields, name);
 
     private DatabaseCatalog? CatalogOf(string database) => databases.Find(new DatabaseName(database))?.Engine.Catalog;
 

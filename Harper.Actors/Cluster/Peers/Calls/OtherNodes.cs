@@ -78,6 +78,20 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
             ? calls.CallAsync(url, null, operation as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(operation, Json), deadline, cancellation)
             : Task.FromException<JsonElement>(new PeerCallException("no address is known"));
 
+    /// <summary>The same, but returns the failure. The answer is then undefined.</summary>
+    internal async Task<(JsonElement Answer, PeerCallException? Failure)> TryCallAsync(
+        NodeName peer, object operation, TimeSpan deadline, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await CallAsync(peer, operation, deadline, cancellation).ConfigureAwait(false), null);
+        }
+        catch (PeerCallException failure)
+        {
+            return (default, failure);
+        }
+    }
+
     /// <summary>Runs an operation on all at once, and returns the list <c>replicated</c> of an answer.</summary>
     public Task<JsonObject[]> CallAllAsync(object operation, TimeSpan deadline, CancellationToken cancellation)
     {

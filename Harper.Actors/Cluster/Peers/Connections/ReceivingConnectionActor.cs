@@ -34,6 +34,8 @@ public sealed record ReceivingConnection(
 
     internal Core.Edges.RowFilter? Rows { get; init; }
 
+    internal TableFilter Withheld { get; init; } = TableFilter.None;
+
     internal bool IsFromLeaf { get; init; }
 
     /// <summary>Makes the connection that the plan wants. There is never a start time for <c>system</c> (R-SYN-07).</summary>
@@ -43,6 +45,7 @@ public sealed record ReceivingConnection(
         return new ReceivingConnection(plan.Peer, database, link.SessionReceives, isData ? plan.StartTime : null, number, socket)
         {
             Rows = link.Rows?.Filter,
+            Withheld = link.WithheldFrom(plan.Peer),
             IsFromLeaf = plan.IsLeaf,
             FirstStartTime = isData ? plan.FirstStartTime : null,
         };
@@ -94,6 +97,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
                 settings.ProgressDeadlineOfOriginals.TotalMilliseconds, settings.SilentCopy.TotalMilliseconds, Copy: settings.CopyTimeout.TotalMilliseconds, Blobs: settings.BlobTimeout.TotalMilliseconds))
         {
             FirstStartTime = connection.FirstStartTime, Before = connection.Before, Rows = connection.Rows, IsFromLeaf = connection.IsFromLeaf,
+            Withheld = connection.Withheld,
         });
         Receive<ReaderProtocol.DataArrived>(data =>
         {
@@ -203,7 +207,11 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
             case ReceivingEffect.ContinueTrace told: _connection.Database.Meter?.Traces?.Announced(_connection.Database.Name, told.Trace); break;
             case ReceivingEffect.Alarm alarm:
                 _lastError = alarm.Text;
-                _log.Warning("{Database} from {Peer}: {Text}", _connection.Database.Name, _connection.Peer, alarm.Text);
+
+                // A database that takes no writes has an alarm of its own, and each of its short sessions would repeat this one.
+                if (_connection.Database.RefusesWrites is null)
+                    _log.Warning("{Database} from {Peer}: {Text}", _connection.Database.Name, _connection.Peer, alarm.Text);
+                else _log.Debug("{Database} from {Peer}: {Text}", _connection.Database.Name, _connection.Peer, alarm.Text);
                 break;
             case ReceivingEffect.Close close: End(close.Reason.Kind, close.Reason.Code, close.Reason.Reason); break;
         }

@@ -28,6 +28,8 @@ public sealed record SendingConnection(NodeName Peer, ControlFrame.PeerName Firs
     internal PeerLink? Link { get; init; }
 
     internal Core.Edges.RowFilter? Rows { get; init; }
+
+    internal TableFilter Declined { get; init; } = TableFilter.None;
 }
 
 /// <summary>
@@ -114,7 +116,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         var duty = new HubDuty(services, name, connection.Peer);
         _state = SendingState.Start(new SendingContext(
             services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, Within(_directed, _database))
-        { Rows = connection.Rows, IsFirstHubOf = duty.IsFirstHubOf, TakeLeftOut = duty.TakeLeftOut });
+        { Rows = connection.Rows, Declined = connection.Declined, IsFirstHubOf = duty.IsFirstHubOf, TakeLeftOut = duty.TakeLeftOut });
         Receive<WriterPassed>(_ => Begin());
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {

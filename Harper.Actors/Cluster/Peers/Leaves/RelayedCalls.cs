@@ -18,6 +18,9 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
 {
     public const string Operation = "relay_operation";
 
+    /// <summary>Begins the answer to an operation that only a neighbour of its target may send.</summary>
+    private const string NotPassedOn = "Hubs do not pass this operation on";
+
     private const string To = "relay_to", Carried = "relayed", Within = "relay_ms";
 
     /// <summary>Errors between nodes are texts, so their first words say whether the operation may have run.</summary>
@@ -27,6 +30,8 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
     private static readonly FrozenSet<string> Passing = FrozenSet.Create(
         StringComparer.Ordinal, "cluster_overview", "cluster_network", "component_status", "get_components", "deploy_component", "drop_component", "restart",
         "restart_service", "restart_status", "get_job", "get_analytics", "offer_accounts", "request_outcome", "device_round", "confirm_read_leases");
+
+    public static bool WasNotPassedOn(PeerCallException failure) => failure.Message.Contains(NotPassedOn, StringComparison.Ordinal);
 
     /// <summary>Null: the node at this address is called directly.</summary>
     public PeerPlan? FarAt(Uri url) => HubTransport.PlanOf(view.Current.Plan, PeerAddress.NameOf(url), url) is { IsFar: true } far ? far : null;
@@ -48,7 +53,7 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
         if (plan.Find(caller) is not { IsFar: false } from || plan.Find(name) is not { Url: { } url } to || view.Settings.IsLeaf || !Joins(from, to))
             throw new PeerCallException($"{NotDelivered}{view.Settings.Self} knows no way to that node");
         if (!Passes(operation, fields, from, name, isForwardable))
-            throw new PeerCallException($"Hubs do not pass this operation on from {caller}: run it on a neighbour of {name}");
+            throw new PeerCallException($"{NotPassedOn} from {caller}: run it on a neighbour of {name}");
 
         // The caller must still be listening when this node gives up.
         var deadline = TimeSpan.FromMilliseconds(0.9 * (int.TryParse(fields.Text(Within), CultureInfo.InvariantCulture, out var ms) ? Math.Max(0, ms) : 0));

@@ -63,7 +63,7 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
         beyond.UnionWith(apart);
         return JsonSerializer.SerializeToUtf8Bytes(new { members = beyond.Select(member => member.Value) });
 
-        bool IsAttached(PeerPlan? peer) => peer is not null && (peer.IsLeaf || peer.Links.GetValueOrDefault(database.Name)?.Rows?.Filter.Edge == peer.Peer);
+        bool IsAttached(PeerPlan? peer) => peer?.IsAttached(database.Name) == true;
     }
 
     /// <summary>The originals by the hub that gives them what this node's streams leave out. Null: that is this node now, and it owes a copy.</summary>

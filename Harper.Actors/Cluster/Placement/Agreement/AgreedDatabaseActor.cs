@@ -10,8 +10,8 @@ using Harper.Core.Operations;
 namespace Harper.Actors.Agreement;
 
 /// <summary>
-/// Does the work of one agreed database that no caller waits for: retries of the entries that the writer could not take, read leases and
-/// drops. Parent: AgreementActor, which restarts it, since all that it works on lies outside of it.
+/// Does the work of one agreed database that no caller waits for: retries of the entries that the writer could not take, read leases,
+/// sequence ranges and drops. Parent: AgreementActor, which restarts it, since all that it works on lies outside of it.
 /// </summary>
 internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
 {
@@ -68,6 +68,8 @@ internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
     private void OnWake()
     {
         Driver?.CatchUp();
+        if (_all.Sequences is { } sequences && !_running.Contains(sequences) && _all.Databases.Find(_name) is { } open)
+            Own(sequences, sequences.MaintainAsync(open, _stopping.Token));
         if (_all.Leases?.Find(_name) is { } holder && !_running.Contains(holder) && holder.IsWanted) Own(holder, holder.RunAsync(_stopping.Token));
         if (Environment.TickCount64 >= Volatile.Read(ref _asksAt) && !_running.Contains(nameof(AskForDropsAsync)))
             Own(nameof(AskForDropsAsync), AskForDropsAsync(_stopping.Token));

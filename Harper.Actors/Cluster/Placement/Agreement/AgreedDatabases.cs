@@ -27,6 +27,9 @@ internal sealed class AgreedDatabases(IConsensus consensus, IDatabaseDirectory d
     /// <summary>Set while the node is put together.</summary>
     public ReadLeases? Leases { get; set; }
 
+    /// <summary>Set while the node is put together.</summary>
+    public LocalSequences? Sequences { get; set; }
+
     /// <summary>That of the log which is open now; null: this node has none.</summary>
     public TablesMachine? Machine { get; set; }
 

@@ -5,6 +5,7 @@ using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Agreement;
@@ -20,6 +21,14 @@ internal static class AgreedSchema
             var lack = proposal.Lack(databases.Find(proposal.Database)?.Engine.Catalog);
             if (lack is null || Stopwatch.GetElapsedTime(began) > patience) return lack;
         }
+    }
+
+    /// <summary>Explains what <see cref="LackAsync"/> has returned. A closed or incomplete replica says nothing about how a table was declared.</summary>
+    public static string Explain(this Proposal proposal, string lack, IDatabaseDirectory databases)
+    {
+        if (databases.WhyClosed(proposal.Database) is not null) return $"has closed the database '{proposal.Database}': retry shortly";
+        var isIncomplete = databases.Find(proposal.Database) is { } database ? !database.Replica().Allows(ReplicaUse.Copy) : databases.IsJoining();
+        return isIncomplete ? $"has not received {lack} yet: retry shortly" : $"does not know {lack}: declare the table alike on every node";
     }
 
     /// <summary>Each node on the way of a change of schema asks this, because it knows only the versions of its own peers.</summary>

@@ -37,6 +37,12 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     public ClusterLocks Locks { get; } = new(actors.Consensus, actors.Databases, actors.View, actors);
 
+    public LocalLocks LocalLocks { get; } = new(actors);
+
+    public ReplicaBarrier Barrier => field ??= new(view, databases, others);
+
+    public LocalSequences Sequences => field ?? LazyInitializer.EnsureInitialized(ref field, () => new LocalSequences(this, view));
+
     public AgreementParts Parts => actors.Parts;
 
     public ReadLeases Leases => actors.Leases!;
@@ -46,10 +52,10 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     public ReplicationFilters Filters => field ??= new(view, others);
 
     /// <inheritdoc cref="TablesMachine.LockWaiters"/>
-    public int LockWaiters => actors.Machine?.LockWaiters ?? 0;
+    public int LockWaiters => (actors.Machine?.LockWaiters ?? 0) + LocalLocks.Waiters;
 
     /// <inheritdoc cref="TablesMachine.ListLocks"/>
-    public List<LockStatus> ListLocks() => actors.Machine?.ListLocks() ?? [];
+    public List<LockStatus> ListLocks() => [.. actors.Machine?.ListLocks() ?? [], .. LocalLocks.List()];
 
     /// <summary>The members of ours that are known to run a version without declarations.</summary>
     public Func<List<NodeName>> OlderMembers { get; set; } = () => [];
@@ -75,6 +81,10 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         write.Database.Engine.Catalog is var catalog && WriteSplit.Of(catalog, request) is { } split
             ? CommitAsync(write.Database, catalog, split, write.Cancellation)
             : null;
+
+    /// <summary>Commits the node's own write to a hidden table.</summary>
+    public Task<CommitResult> ProposeAsync(IDatabaseHandle database, CommitRequest.Local request, CancellationToken cancellation) =>
+        CommitAsync(database, database.Engine.Catalog, WriteSplit.Of(database.Engine.Catalog, request)!, cancellation);
 
     /// <summary>Peers confirm positions, and a decided write lies anywhere before the head of the log.</summary>
     public override Task? ConfirmAsync(PendingWrite write, CommitResult.Written written, IWriteConfirmation confirmation) =>
@@ -205,7 +215,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         if (optsIn && before is not null) await LeaseOptIn.RequireAllNodesAsync(cancellation).ConfigureAwait(false);
         var result = await AskAsync(database, proposal, cancellation).ConfigureAwait(false);
         if (result is not CommitResult.Written) return result;
-        if (split.WritesHere) result = await database.CommitAsync(split.Here!).ConfigureAwait(false);
+        if (split.WritesHere) result = await LocalLocks.CommitAsync(database, split.Here!).ConfigureAwait(false);
         if (!optsIn) return result;
         var added = ReadLeaseOption.TablesOf(database.Engine.Catalog).Except(before is null ? [] : ReadLeaseOption.TablesOf(before));
         await LeaseOptIn.ConfirmAsync(database.Name, added, cancellation).ConfigureAwait(false);

@@ -89,16 +89,10 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumera
     /// <summary>Null: the peer does not answer in time.</summary>
     private async Task<double?> AheadAsync(NodeName peer, double at, long ticks)
     {
-        try
-        {
-            var answer = await others.CallAsync(peer, Question, Deadline, default).ConfigureAwait(false);
-            var theirs = answer.GetProperty("time").GetProperty("current").GetDouble();
-            return new ClockReading(at, at + Stopwatch.GetElapsedTime(ticks).TotalMilliseconds, theirs).AheadMs;
-        }
-        catch (PeerCallException)
-        {
-            return null;
-        }
+        var (answer, failure) = await others.TryCallAsync(peer, Question, Deadline, default).ConfigureAwait(false);
+        if (failure is not null) return null;
+        var theirs = answer.GetProperty("time").GetProperty("current").GetDouble();
+        return new ClockReading(at, at + Stopwatch.GetElapsedTime(ticks).TotalMilliseconds, theirs).AheadMs;
     }
 
     /// <param name="At">This node's clock when the timer stood at <paramref name="Ticks"/>.</param>

@@ -12,8 +12,6 @@ namespace Harper.Actors.Agreement;
 /// <summary>Runs the steps of a database's <see cref="CommitMachine"/> on its writer. Any thread may use it.</summary>
 internal sealed partial class CommitDriver(DatabaseName name, AgreementParts parts) : IWriterTask
 {
-    private readonly long _startedAt = parts.Time.GetTimestamp();
-
     /// <summary>The calls of <see cref="Wake"/> that no step has served yet. While there are any, exactly one step is queued or running.</summary>
     private int _wakes;
     private int _hasTimer;
@@ -59,7 +57,7 @@ internal sealed partial class CommitDriver(DatabaseName name, AgreementParts par
         var served = Volatile.Read(ref _wakes);
         try
         {
-            var dueInMs = Machine.Step(store, (long)parts.Time.GetElapsedTime(_startedAt).TotalMilliseconds);
+            var dueInMs = Machine.Step(store, parts.Time.MonotonicMs());
             if (dueInMs == 0) served--;
             else if (dueInMs > 0 && Interlocked.Exchange(ref _hasTimer, 1) == 0) _ = WakeLaterAsync(dueInMs.Value);
         }

@@ -46,7 +46,8 @@ internal sealed partial class IntentResolver(
     /// <param name="decided">A commit that the database may not have applied yet.</param>
     public void Wake(IDatabaseHandle database, Stamp? decided = null)
     {
-        if (!database.Engine.Catalog.Schema.IntentTables.IsEmpty && _running.TryAdd(database.Name, true)) _ = Start(() => RunAsync(database, decided));
+        if (database.Engine.Catalog.Schema is { IntentTables.IsEmpty: true, Fences.IsEmpty: true }) return;
+        if (_running.TryAdd(database.Name, true)) _ = Start(() => RunAsync(database, decided));
     }
 
     private async Task RunAsync(IDatabaseHandle database, Stamp? decided)
@@ -75,7 +76,8 @@ internal sealed partial class IntentResolver(
         var catalog = database.Engine.Catalog;
         if (database.Engine.Positions.Copy is not null) return false;
         var tables = WriteIntents.In(catalog).ToLookup(table => WriteIntents.StateOf(table).IsCommitted);
-        var abandoned = tables[false].Where(table => locks.AreFree([WantedLock.OfIntents(database.Name, table.Name, isOwner: false)])).ToList();
+        var fences = catalog.Schema.Fences.Select(fence => catalog.Hidden.GetValueOrDefault(new TableName(fence.StagedAs!))).OfType<TableDefinition>();
+        var abandoned = tables[false].Concat(fences).Where(table => locks.AreFree([WantedLock.OfIntents(database.Name, table.Name, isOwner: false)])).ToList();
 
         // A commit that this catalog lacks has freed its locks too, and makes the request fail.
         if (abandoned is not []) await DecideAsync(database, IntentResolution.Drop(catalog, abandoned)).ConfigureAwait(false);

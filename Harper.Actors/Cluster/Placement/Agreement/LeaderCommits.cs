@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Agreement;
 
-/// <summary>Connects a database's <see cref="CommitMachine"/> to Raft and to the read leases, for one term in which this node leads.</summary>
+/// <summary>Connects a database's <see cref="CommitMachine"/> to Raft, the read leases and the sequences, for one term in which this node leads.</summary>
 internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver driver, ClusterTime time, AgreementParts parts) : ICommitTerm
 {
     private volatile bool _isAppendPending;
@@ -24,6 +24,8 @@ internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver drive
     public bool IsAppendPending => _isAppendPending;
 
     public LeaderReadLeases Leases => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, driver.Decided, this, parts));
+
+    public LeaderSequences Sequences => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, driver.Decided.Name, parts.Databases, this));
 
     private LeaderRecovery Recovery => field ??= new(lead, this, driver, parts);
 

@@ -27,10 +27,11 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
 
     private static long NowMs => Environment.TickCount64;
 
-    /// <summary>Whether a proposal may move or end a counter.</summary>
+    /// <summary>Whether a proposal may move or end a counter. The reservation of a range only advances it, which a reserve tolerates.</summary>
     public static bool Concerns(Proposal proposal) =>
         proposal.IsDrop || proposal.ChangesSchema
-        || proposal.Request.Writes.Any(write => write.Table == HiddenTables.Sequences && write.Mode != WriteMode.Publish);
+        || proposal.Request.Writes.Any(write => write.Table == HiddenTables.Sequences && write.Mode != WriteMode.Publish
+            && !SequenceAllocation.IsReservation(write) && !Core.TransactionLog.ReplicationSlot.IsRow(write.Table, write.Key));
 
     /// <summary>What a proposal draws; null: it does something else.</summary>
     public static (SequenceDeclaration Sequence, int Count)? DrawnBy(Proposal proposal) =>

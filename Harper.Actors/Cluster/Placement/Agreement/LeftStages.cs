@@ -19,7 +19,8 @@ internal sealed class LeftStages
     {
         var catalog = database.Engine.Catalog;
         if (_seen.Count == 0 && !catalog.Hidden.Keys.Any(name => HiddenTables.IsStage(name.Value))) return null;
-        var stages = catalog.Hidden.Values.Where(table => HiddenTables.IsStage(table.Name.Value) && !HiddenTables.HoldsIntents(table.Name));
+        var stages = catalog.Hidden.Values.Where(table => HiddenTables.IsStage(table.Name.Value) && !HiddenTables.HoldsIntents(table.Name)
+            && !HiddenTables.IsFence(table.Name.Value));
         _seen = stages.ToDictionary(table => table.Name, table =>
             database.Engine.ChangedIn(table) is var commit && _seen.TryGetValue(table.Name, out var seen) && seen.ChangedIn == commit
                 ? seen

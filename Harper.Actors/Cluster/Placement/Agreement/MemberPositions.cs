@@ -42,12 +42,8 @@ internal sealed class MemberPositions(AgreedDatabases all)
 
         async Task<(string Reason, bool IsBehind)?> AskAsync(NodeName peer)
         {
-            JsonElement answer;
-            try
-            {
-                answer = await others.CallAsync(peer, new { Operation, Database = database.Name.Value }, Deadline, default).ConfigureAwait(false);
-            }
-            catch (PeerCallException failure)
+            var (answer, failure) = await others.TryCallAsync(peer, new { Operation, Database = database.Name.Value }, Deadline, default).ConfigureAwait(false);
+            if (failure is not null)
             {
                 // An older node does not know the operation, and has acknowledged nothing.
                 var isOlder = failure.SaysUnknown(Operation);

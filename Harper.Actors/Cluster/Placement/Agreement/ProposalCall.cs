@@ -15,7 +15,7 @@ internal sealed class ProposalCall(Proposal proposal) : ILeaderCall<Verdict>
     public long Bytes => proposal.Request.Bytes;
 
     public Task<Verdict> AnswerAsync(IAgreedMachine machine, ILeadership lead, NodeName asker, CancellationToken deadline) =>
-        ((TablesMachine)machine).ProposeAsync(lead, asker, proposal.Detach(), deadline);
+        ((TablesMachine)machine).TermOf(lead).ProposeAsync(asker, proposal.Detach(), deadline);
 
     public ReadOnlyMemory<byte> Write()
     {

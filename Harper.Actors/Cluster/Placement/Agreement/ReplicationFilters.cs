@@ -64,16 +64,9 @@ internal sealed class ReplicationFilters(MembershipView view, OtherNodes others)
 
         async Task<List<NamedFilter>?> AskAsync(NodeName peer)
         {
-            try
-            {
-                var request = new { Operation, Database = database.Value };
-                var answer = await others.CallAsync(peer, request, PeerDeadline, cancellation).ConfigureAwait(false);
-                return answer.GetProperty("filters").Deserialize<List<NamedFilter>>(OtherNodes.Json);
-            }
-            catch (PeerCallException)
-            {
-                return null;
-            }
+            var request = new { Operation, Database = database.Value };
+            var (answer, failure) = await others.TryCallAsync(peer, request, PeerDeadline, cancellation).ConfigureAwait(false);
+            return failure is null ? answer.GetProperty("filters").Deserialize<List<NamedFilter>>(OtherNodes.Json) : null;
         }
     }
 

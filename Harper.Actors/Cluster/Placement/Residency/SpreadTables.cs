@@ -115,7 +115,9 @@ public sealed class SpreadTables
             if (known.Value.Definition is null || Databases!.Find(known.Key.Database.Name) != known.Key.Database) _tables.TryRemove(known);
         foreach (var database in Databases!.All.Where(database => !database.Name.IsSystem && Settings.ReplicateTo(database.Name) > 0))
         {
-            var edits = database.Engine.Catalog.Tables.Values.Where(table => table is { Residency: null, IsAgreed: false } && Replicates(database.Name, table))
+            var catalog = database.Engine.Catalog;
+            var edits = catalog.Tables.Values.Where(table => table is { Residency: null, HasLocks: false } && Replicates(database.Name, table))
+                .Where(table => !catalog.Schema.Publishes(table.Declaration))
                 .Select(SchemaEdit (table) => new SchemaEdit.Spread(table.Name, null)).ToImmutableArray();
 
             // A refusal leaves the records on every node, and the next round asks again.

@@ -101,9 +101,13 @@ internal sealed class RoutedTable
     public HolderState? StateOfUnheard(NodeName node) => Layout.Names(node) || Reports.ContainsKey(node) || !Table.Holders.MayRoute(node) ? null
         : Table.Share().Map.Nodes.FirstOrDefault(member => member.Name == node && !member.TakesNoShare)?.State;
 
-    /// <summary>Whether an origin has said that every holder has its changes up to a version.</summary>
+    /// <summary>
+    /// Whether an origin has said that every holder has its changes up to a version. One that counts this node as lost has delivered them to other replicas
+    /// than this node would ask.
+    /// </summary>
     public bool HasDelivered(NodeName origin, double version) =>
-        Reports.GetValueOrDefault(origin) is { Walked: true } report && report.Delivered.Values.All(delivered => delivered >= version);
+        Reports.GetValueOrDefault(origin) is { Walked: true } report && report.Delivered.Values.All(delivered => delivered >= version)
+        && report.Routing?.Layout.Lost.Any(node => node.Name == Self) != true;
 
     public bool HasWalked(TableRouting routing) => _walked is { } walked && (walked.Layout.Id, walked.Since) == (routing.Layout.Id, routing.Since);
 

@@ -70,17 +70,11 @@ internal sealed class KeyLookupPolicy(OtherNodes others, NewcomerReplicas newcom
             var question = new { Operation, Database = database.Value, Table = table.Value, Keys = keys };
             foreach (var peer in peers.OrderByDescending(peer => peer.Value == _lastAnswered).Take(3))
             {
-                try
-                {
-                    var answer = await others.CallAsync(peer, question, Deadline, cancellation).ConfigureAwait(false);
-                    if (!answer.TryGetProperty("exists", out var found) || found.GetArrayLength() != keys.Length) continue;
-                    _lastAnswered = peer.Value;
-                    return [.. found.EnumerateArray().Select(each => each.GetBoolean())];
-                }
-                catch (PeerCallException)
-                {
-                    // The peer is unreachable, incomplete itself, or of an earlier release.
-                }
+                // A peer fails if it is unreachable, incomplete itself, or of an earlier release.
+                var (answer, failure) = await others.TryCallAsync(peer, question, Deadline, cancellation).ConfigureAwait(false);
+                if (failure is not null || !answer.TryGetProperty("exists", out var found) || found.GetArrayLength() != keys.Length) continue;
+                _lastAnswered = peer.Value;
+                return [.. found.EnumerateArray().Select(each => each.GetBoolean())];
             }
 
             return null;

@@ -56,7 +56,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
         try
         {
             var policies = PoliciesOf(database, writes);
-            if (Confirmations.WithDefault(database, writes, wish).Nodes == 0 && IsForWriterAlone(policies, writes)
+            if (IsForWriterAlone(database, writes, wish, policies)
                 && WriteResult.Of(await database.CommitAsync(writes.ToRequest(user)).ConfigureAwait(false)) is { Case: not WriteCase.Replan } result)
                 return result.OrThrow();
             return (await RetryAsync(new PendingWrite(database, writes, user, wish, cancellation), policies).ConfigureAwait(false)).OrThrow();
@@ -71,7 +71,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     public Task<CommitResult> CommitForWritersTurnAsync(IDatabaseHandle database, WriteList writes, string? user, ConfirmationWish wish = default)
     {
         var policies = PoliciesOf(database, writes);
-        return Confirmations.WithDefault(database, writes, wish).Nodes == 0 && IsForWriterAlone(policies, writes)
+        return IsForWriterAlone(database, writes, wish, policies)
             ? database.CommitForWritersTurnAsync(writes.ToRequest(user))
             : WrittenAsync(RunAsync(new PendingWrite(database, writes, user, wish, default), policies));
 
@@ -123,9 +123,8 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     }
 
     /// <summary>All stages but the decision are empty for such a write, so it needs no plan and allocates nothing here.</summary>
-    public bool IsForWriterAlone(IDatabaseHandle database, WriteList writes) => IsForWriterAlone(PoliciesOf(database, writes), writes);
-
-    private static bool IsForWriterAlone(WritePolicy[] policies, WriteList writes) => policies.Length == 0 && writes.Count > 0 && !writes.MixesKeys;
+    private bool IsForWriterAlone(IDatabaseHandle database, WriteList writes, ConfirmationWish wish, WritePolicy[] policies) =>
+        policies.Length == 0 && writes.Count > 0 && !writes.MixesKeys && Confirmations.WithDefault(database, writes, wish).Nodes == 0;
 
     private bool IsHere(WritePart? part) => part is null || (part.Nodes is [var first, ..] && first == self);
 

@@ -139,6 +139,10 @@ internal static class ClusterPages
           database text instead: all of a database
           table text only those of this table
           > {"database": "data"}
+        get_constraint_violations: Lists the constraint violations that merges have left on this node, with their rows.
+          database text of one database
+          table text of one table
+          limit number the maximum number of results; default: 100
         get_quarantine: Lists changes of other nodes that cannot be applied here.
           database text one database
           limit number the maximum number of results
@@ -276,6 +280,8 @@ internal static class ClusterPages
         agreed_versions: Tells a peer which decided changes this node has.
         confirm_read_leases: Confirms to a peer that this node knows which tables have read leases.
         replication_filters: Tells a peer which tables and columns the replication filters name.
+        await_commit: Tells a peer the last write of this node, once it has applied a Raft commit.
+        reserve_sequences: Reserves ranges of the sequences that a peer has just created or changed.
         request_outcome: Tells a peer whether this node has run a repeated write, or lets it run a first attempt.
         session_marks: Tells a peer which changes of each database this node has, for a session whose token is full.
         device_round: Tells a peer which writes of a device this node has taken, or lets it take them.

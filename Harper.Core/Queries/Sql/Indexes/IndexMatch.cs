@@ -67,8 +67,10 @@ internal sealed class IndexMatch
     public static bool HasAllRows(TableIndex index, IReadOnlyList<Expression> conditions, ExpressionMatcher matcher) =>
         index.Bound.Predicate is not { } predicate || new PredicateProof(index.Bound, matcher).Implies(conditions, predicate);
 
+    /// <summary>A merge can violate NOT NULL.</summary>
     public bool MayBeNull(int column) =>
-        (Index.Columns[column].IsNullable || !Index.Table.KeepsItsTypes) && Keys[column].Contains(Index.Columns[column].NullKey);
+        (Index.Columns[column].IsNullable || !Index.Table.KeepsItsTypes || Index.Table.HasLocalConstraints)
+        && Keys[column].Contains(Index.Columns[column].NullKey);
 
     private bool Narrows(IndexConstraint? constraint) => constraint switch
     {

@@ -11,7 +11,7 @@ internal static class Greeting
     public static ControlFrame.PeerName OfDialler(ReceivingContext context, in SessionMoment moment) => new(
         context.Self, context.Database, SchemaAnnouncement.Of(moment.Catalog, context.Filter, withOptions: false),
         new V5Capabilities(SubscriptionSetupAck: false, null) { SafeCopyAudit = true, TakesFloors = true },
-        Announcement(context.NodeId, moment.Positions, context.Peer));
+        Announcement(context.NodeId, moment.Positions, context.Peer) with { Replaced = ReplacedTables.In(moment.Catalog, context.Filter) });
 
     /// <param name="moment">Null: the database is not here, and has no incarnation. The dialler then asks for nothing, and waits until it appears.</param>
     public static ControlFrame.PeerName OfAcceptor(SendingContext context, SessionMoment? moment, NodeName peer) => new(

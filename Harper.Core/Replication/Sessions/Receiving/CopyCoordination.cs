@@ -107,7 +107,8 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
     public (CopyCoordination State, ImmutableArray<CoordinationEffect> Effects) CopyEnded(long id)
     {
         if (Copying is not { } copying || copying.Id != id) return (this, []);
-        return Freed(Sessions.SetItem(id, copying with { State = TurnState.Streaming }));
+        var (next, effects) = Freed(Sessions.SetItem(id, copying with { State = TurnState.Streaming }));
+        return (next, [.. effects, .. next.TellDirectOnceResumed()]);
     }
 
     /// <summary>The source of the copy does not answer. The other sessions are asked what they want, or this one again when there are no others.</summary>
@@ -131,6 +132,7 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
         {
             TurnState.Copying => Freed(rest),
             TurnState.Streaming => (With(rest), With(rest).TellDirect(0)),
+            TurnState.Waiting => (With(rest), With(rest).TellDirectOnceResumed()),
             _ => (With(rest), []),
         };
         return session.IsSource ? (next, [new CoordinationEffect.Sources(next.Sources), .. effects]) : (next, effects);
@@ -154,6 +156,12 @@ public sealed record CopyCoordination(ImmutableDictionary<long, CoordinatedSessi
             effects.Add(new CoordinationEffect.AskAgain(waiting.Id));
         return (next, effects.DrainToImmutable());
     }
+
+    /// <summary>
+    /// The stream after a copy still excludes the peers that streamed before it. A session that resumes corrects that, but all of them may have ended.
+    /// </summary>
+    private ImmutableArray<CoordinationEffect> TellDirectOnceResumed() =>
+        Sessions.Values.Any(session => session.State is TurnState.Waiting or TurnState.Copying) ? [] : TellDirect(0);
 
     private ImmutableArray<CoordinationEffect> TellDirect(long last)
     {

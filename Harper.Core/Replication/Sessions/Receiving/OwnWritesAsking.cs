@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
+using Harper.Core.Schema;
 
 namespace Harper.Core.Sessions;
 
@@ -52,6 +54,10 @@ public static class OwnWritesAsking
         var bound = synced && !recovers && peers is not null && peers.All(peer => peer.Answer == OwnWritesAnswer.Down) ? DownBoundMs : BoundMs;
         return heldForMs < bound ? OwnWritesVerdict.Hold : new(true, Alarm(peers, recovers));
     }
+
+    /// <summary>A database with local constraints must restart within a partition without a wait, unless it is known to have lost writes.</summary>
+    internal static bool HoldsAtStart(DatabaseCatalog catalog, ReplicationPositions positions, NodeName self) =>
+        !catalog.HasLocalLocks || PeerMarks.MissesOwn(positions, self);
 
     private static string Alarm(IReadOnlyCollection<(NodeName Peer, OwnWritesAnswer Answer)>? peers, bool recovers)
     {

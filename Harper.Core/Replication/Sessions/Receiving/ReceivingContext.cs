@@ -16,6 +16,9 @@ public sealed record ReceivingContext(
     /// <summary>Null: whole tables pass.</summary>
     internal Edges.RowFilter? Rows { get; init; }
 
+    /// <inheritdoc cref="DatabaseLink.WithheldFrom"/>
+    internal TableFilter Withheld { get; init; } = TableFilter.None;
+
     /// <summary>An edge gives only its own changes, because it has only a part of those of others (rule 48).</summary>
     internal bool IsFromEdge => Rows?.Edge == Peer;
 

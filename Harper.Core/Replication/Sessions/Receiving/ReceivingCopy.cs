@@ -62,8 +62,7 @@ internal static class ReceivingCopy
 
         // The copy may have left a stage when its first source swapped it in. A source that has not come so far would bring the rest under neither name.
         // To wait for that source would never end if it can get the swap only from here, so the copy goes back to its first row.
-        if (step.Copying.Resumes is { Table: not null } left && start?.Source is not null
-            && moment.Catalog.Schema.Tables.Any(table => table.Life.SwappedAt > Agreement.AgreedOrigin.LatestIn(vector)))
+        if (step.Copying.Resumes is { Table: not null } left && start?.Source is not null && LacksSwap(vector, moment.Catalog))
         {
             step.Apply(new CommitRequest.CopyChunk([], left with { Table = null, After = default }), null);
             step.Close(SessionClose.Resume("the source lacks a change of the schema that this node has, so the copy begins anew"));
@@ -71,7 +70,9 @@ internal static class ReceivingCopy
         }
 
         var cursor = step.Copying.Resumes is { } cut && start?.StartTime == cut.StartPosition ? Resumed(step, cut, vector) : Fresh(step, start, vector);
-        if (start?.Source?.Lacks > cursor.SourceLacks) cursor = cursor with { SourceLacks = start.Source.Lacks };
+        var lacks = start?.Source?.Lacks;
+        if (lacks == MissingCause.None && ReplicaTransitions.IsFellowNewcomer(moment.Positions, context.Self, vector)) lacks = MissingCause.Join;
+        if (lacks > cursor.SourceLacks) cursor = cursor with { SourceLacks = lacks.Value };
         cursor = cursor with { Purges = start?.Source?.Purges, EdgeVector = edgeVector, IsResync = step.Copying.IsResync };
         var measure = CopyMeasure.From(new CopyBeginning(moment.Now, cursor.Rows, cursor.Bytes), start?.Source?.Records);
 
@@ -86,6 +87,10 @@ internal static class ReceivingCopy
         var floor = context.IsFromEdge || context.IsFromLeaf ? null : start?.Source?.Floor;
         step.Apply(new CommitRequest.CopyChunk([], cursor) { IsStart = true, SourceFloor = floor }, null);
     }
+
+    /// <summary>Whether this node has replaced a table with its staging table in a commit that a source lacks.</summary>
+    public static bool LacksSwap(ImmutableDictionary<NodeName, double> vector, DatabaseCatalog catalog) =>
+        catalog.Schema.Tables.Any(table => table.Life.SwappedAt > Agreement.AgreedOrigin.LatestIn(vector));
 
     /// <summary>Hands the rows of consecutive messages to the writer as one chunk, together with the cursor.</summary>
     public static void OnRows(ReceivingSteps step, List<ReceivedTransaction> rows, long bytes)

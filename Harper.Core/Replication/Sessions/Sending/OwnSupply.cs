@@ -83,8 +83,8 @@ internal static class OwnSupply
         return true;
     }
 
-    /// <summary>Whether a request must wait, because another node is the better source for now.</summary>
-    public static bool HoldsBack(SendingSteps step) => (IsIncomplete(step) && !IsOverdue(step)) || AwaitsFirstCopy(step);
+    /// <summary>Whether a request must wait, because another node is the better source for now, or this node has missed a rewrite.</summary>
+    public static bool HoldsBack(SendingSteps step) => (IsIncomplete(step) && !IsOverdue(step)) || AwaitsFirstCopy(step) || ReplacedTables.HoldsBack(step);
 
     /// <summary>
     /// An empty database is about to be copied, which would end the stream at once. The peer would then ask all its other peers anew, for the changes of a

@@ -19,6 +19,9 @@ public sealed record SendingContext(
     /// <summary>Null: whole tables pass.</summary>
     internal Edges.RowFilter? Rows { get; init; }
 
+    /// <inheritdoc cref="DatabaseLink.DeclinedFrom"/>
+    internal TableFilter Declined { get; init; } = TableFilter.None;
+
     /// <summary>Whether this node is the first hub of a leaf or an edge now. Safe for any thread.</summary>
     internal Predicate<NodeName>? IsFirstHubOf { get; init; }
 

@@ -160,6 +160,8 @@ internal static class SendingTurns
 
     private static void Wait(SendingSteps step, ControlFrame.SubscriptionRequest request)
     {
+        if (step.State.WaitingSince is null && ReplacedTables.FindMissed(step) is { } table)
+            step.Note($"{step.State.Named} waits until this node has received the rewrite of '{table}'");
         step.BeginWaiting();
         SendingRequests.Acknowledge(step, request);
     }

@@ -16,6 +16,12 @@ public sealed record PeerAnnouncement(
 {
     /// <summary>The announcer's replica lacks rows, so a copy from it completes no other replica.</summary>
     internal bool IsIncomplete { get; init; }
+
+    /// <summary>For each table of a dialler that has replaced another, the version at which it did (rule 54); null: there is none.</summary>
+    internal ImmutableDictionary<TableName, double>? Replaced { get; init; }
+
+    /// <summary>From a hub: <see cref="DatabaseLink.DeclinedFrom"/>. Earlier releases do not say.</summary>
+    internal TableFilter Declined { get; init; } = TableFilter.None;
 }
 
 /// <summary>The fifth element of NODE_NAME, as v5 sends it.</summary>

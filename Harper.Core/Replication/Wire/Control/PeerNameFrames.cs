@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using static Harper.Core.Wire.Control.ControlFrame;
 using static Harper.Core.Wire.Control.ControlFrameReader;
 
@@ -45,7 +46,7 @@ internal static class PeerNameFrames
 
     private static void Write(ControlWriter to, PeerAnnouncement ours)
     {
-        to.Map((ours.Through is null ? 4 : 5) + (ours.IsIncomplete ? 1 : 0));
+        to.Map((ours.Through is null ? 4 : 5) + (ours.IsIncomplete ? 1 : 0) + (ours.Replaced is null ? 0 : 1) + (ours.Declined.IsNone ? 0 : 1));
         to.Text("capabilities");
         to.Array(ours.Capabilities.Length);
         foreach (var capability in ours.Capabilities) to.Text(capability);
@@ -54,6 +55,29 @@ internal static class PeerNameFrames
         to.Member("head", ours.Head);
         if (ours.Through is { } through) to.Member("through", through);
         if (ours.IsIncomplete) to.Member("incomplete", true);
+        if (!ours.Declined.IsNone)
+        {
+            to.Text("declined");
+            to.Array(ours.Declined.Tables.Count);
+            foreach (var table in ours.Declined.Tables.Select(table => table.Value).Order(StringComparer.Ordinal)) to.Text(table);
+        }
+
+        if (ours.Replaced is not { } replaced) return;
+        to.Text("replaced");
+        to.Map(replaced.Count);
+        foreach (var (table, version) in replaced.OrderBy(pair => pair.Key.Value, StringComparer.Ordinal)) to.Member(table.Value, version);
+    }
+
+    private static ImmutableDictionary<TableName, double> VersionsOfTables(ref ControlReader reader, string what)
+    {
+        var versions = ImmutableDictionary.CreateBuilder<TableName, double>();
+        for (var count = reader.MapHeader(what); count > 0; count--)
+        {
+            if (reader.MapKey() is { } table) versions[new TableName(table)] = reader.Time(what);
+            else reader.Skip();
+        }
+
+        return versions.ToImmutable();
     }
 
     private static V5Capabilities? ReadV5(ref ControlReader reader)
@@ -92,6 +116,8 @@ internal static class PeerNameFrames
         var (node, incarnation, head) = (Guid.Empty, Guid.Empty, 0.0);
         double? through = null;
         var isIncomplete = false;
+        ImmutableDictionary<TableName, double>? replaced = null;
+        var declined = TableFilter.None;
         for (var count = reader.MapHeader("the announcement"); count > 0; count--)
         {
             var member = reader.MapKey();
@@ -104,9 +130,11 @@ internal static class PeerNameFrames
                 case "head": head = reader.Time(member); break;
                 case "through": through = reader.Time(member); break;
                 case "incomplete": isIncomplete = reader.Boolean(member); break;
+                case "replaced": replaced = VersionsOfTables(ref reader, member); break;
+                case "declined": declined = TableFilter.Only(Names(ref reader, member).Select(name => new TableName(name.Value))); break;
                 default: reader.Skip(); break;
             }
         }
-        return new PeerAnnouncement(capabilities, node, incarnation, head, through) { IsIncomplete = isIncomplete };
+        return new PeerAnnouncement(capabilities, node, incarnation, head, through) { IsIncomplete = isIncomplete, Replaced = replaced, Declined = declined };
     }
 }

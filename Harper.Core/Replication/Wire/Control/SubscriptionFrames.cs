@@ -104,7 +104,8 @@ internal static class SubscriptionFrames
         if (frame.Source.Answers is { } answers) to.Member("answers", answers);
         if (frame.Source.Purges is not { } purges) return;
         to.Text("purges");
-        to.Map(6);
+        to.Map(7);
+        to.Member("lost", purges.LostUpTo);
         to.Member("acknowledged", purges.IsAcknowledged);
         to.Member("stale", purges.IsStale);
         to.Text("vector");
@@ -253,6 +254,7 @@ internal static class SubscriptionFrames
             switch (member)
             {
                 case "acknowledged": purges = purges with { IsAcknowledged = reader.Boolean(member) }; break;
+                case "lost": purges = purges with { LostUpTo = reader.Number(member) }; break;
                 case "stale": purges = purges with { IsStale = reader.Boolean(member) }; break;
                 case "vector": purges = purges with { PurgedTo = Vector(ref reader, member) }; break;
                 case "complete": purges = purges with { Complete = Filter(ref reader, member) }; break;

@@ -9,7 +9,7 @@ namespace Harper.Core.Commit;
 /// </summary>
 internal static class AgreementRules
 {
-    public static string NotSpread(TableName table) => Exclusions.WordsOf(TableFeature.Spreading, table.Value);
+    public static string NotSpread(TableName table) => PlacementPolicy.Of(TableKinds.Agreed).Refuses(TableFeature.Spreading, table)!;
 
     /// <summary>Follows an edit that has just been applied.</summary>
     /// <param name="before">The table of the edit as it was; null: it did not exist.</param>
@@ -17,7 +17,12 @@ internal static class AgreementRules
     {
         if (TableOf(edit) is not { } name || !group.State.Tables.TryGetValue(name, out var table)) return null;
         TableLives.BeginAfterDrop(group, table);
-        if (SpecOf(edit) is not { } spec) return table.Definition.IsAgreed ? Invalid(NotSpread(name)) : null;
+        if (SpecOf(edit) is not { } spec)
+        {
+            var reason = table.Definition.Refuses(TableFeature.Spreading) ?? DecodingGaps.RefuseSharding(group.State.Schema, table.Definition);
+            return reason is null ? null : Invalid(reason);
+        }
+
         if (edit is not SchemaEdit.EnsureTable { Declared: false }) return Declare(group, table, spec, before);
 
         // A peer that still has a dropped table of this name does not pass that table's consistency on.

@@ -133,7 +133,7 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     /// So must one for a younger table of the same name, since the log is read again after a start, and its database may have been dropped meanwhile.
     /// </summary>
     private bool Fits(DatabaseCatalog catalog, in Change change, double version) => catalog.Find(change.Table) is { } table
-        ? change.Kind == ChangeKind.Message || version < table.Began || (table.IsAgreed && table.AgreedSince <= Since)
+        ? change.Kind == ChangeKind.Message || version < table.Began || table.Declaration is not null || (table.IsAgreed && table.AgreedSince <= Since)
         : HiddenTables.Has(change.Table)
             || (catalog.Dropped.TryGetValue(change.Table, out var dropped) && !(dropped.IsEndedByDecision && version > dropped.DroppedUpTo));
 

@@ -14,6 +14,8 @@ namespace Harper.Core.Commit;
 /// </summary>
 internal sealed class DraftResolution
 {
+    public static readonly CommitResult.Rejected Locked = new(CommitRejection.Overloaded, "Another transaction holds a lock that the write needs");
+
     private readonly CommitGroup _group;
     private readonly ImmutableArray<Transaction>.Builder _transactions;
     private readonly double _latest;
@@ -83,7 +85,7 @@ internal sealed class DraftResolution
             if (changes.Row(i) is { } row)
             {
                 if ((_edge?.Refuse(row) ?? Refuse(row, change, stamp)) is { } refusal) return refusal;
-                if (change.Kind == ChangeKind.Patch) change = change with { Value = WithSums(change.Value, row.Current!) };
+                if (change.Kind == ChangeKind.Patch && row.Table.Definition.IsAgreed) change = change with { Value = WithSums(change.Value, row.Current!) };
                 if (row.Table.Definition.HasUnique) _unique ??= new UniqueValues(_group);
                 _since = Math.Max(_since, row.Table.Definition.AgreedSince);
             }
@@ -180,8 +182,7 @@ internal sealed class DraftResolution
         return new CommitResult.Written(_last, [.. Enumerable.Repeat(true, request.Writes.Length)], []);
     }
 
-    private CommitResult.Rejected? RefuseLocked(CommitRequest.Local request) => request.Gate?.TryPass(Locks!) == false
-        ? new(CommitRejection.Overloaded, "Another transaction holds a lock that the write needs") : null;
+    private CommitResult.Rejected? RefuseLocked(CommitRequest.Local request) => request.Gate?.TryPass(Locks!) == false ? Locked : null;
 
     private CommitResult.Rejected? Declare(ref CommitRequest.Local request)
     {
@@ -205,6 +206,9 @@ internal sealed class DraftResolution
         {
             if (write.Mode == WriteMode.Publish || _group.State.Tables.GetValueOrDefault(write.Table)?.Definition is not { } table) continue;
             if (table.Residency is not null) return new(CommitRejection.InvalidSchema, AgreementRules.NotSpread(table.Name));
+            if (table.HasLocalConstraints && _schema is not null) continue;
+            if (table is { IsAgreed: false, Declaration: not null })
+                return new(CommitRejection.ConditionFailed, $"The consistency of table '{table.Name}' {WriteCondition.StaleRead}");
             if (!table.IsAgreed || !covered.Allows(table.Name) || (!_group.Positions.RowFilters.IsEmpty && HasOnlySomeRows(table.Name)))
                 return new(CommitRejection.Overloaded, $"{_group.State.Self} leads, but does not have all of '{table.Name}' yet, so nothing was written");
         }

@@ -82,7 +82,7 @@ internal static class EarlyRows
     }
 
     private static bool CanAdopt(TableDeclaration declared) =>
-        declared.Placement == TablePlacement.Ordinary && declared.Life is { Stage: null, Renames: null };
+        declared.Placement is { IsByCluster: false, Residency: null } && declared.Life is { Stage: null, Renames: null };
 
     /// <summary>Tables of Harper and of version 0.1.0 have no creation time either, but they have a schema or timestamps.</summary>
     private static bool IsImplicit(TableDefinition table) =>

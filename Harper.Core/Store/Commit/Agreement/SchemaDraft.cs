@@ -45,6 +45,7 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         var earlier = group.State.Schema;
         var stored = proposed.Where((_, index) => writes[index].Mode == WriteMode.Put);
         var next = stored.Aggregate(earlier, (schema, row) => schema.Replace(row.Key, row.Declaration));
+        if (RefuseMixedReferences(next, stored) is { } mixed) return mixed;
         foreach (var row in proposed)
             if (row.Declaration is TableDeclaration declared) Satisfied[new TableName(row.Table!)] = SatisfiedBy(declared, row.ValidatedAt, next);
         foreach (var key in ForeignKeyLink.Around(next, before.Select(table => table.Name.Value)))
@@ -61,6 +62,21 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
 
     private static CommitResult.Rejected Overtaken(string what) => new(CommitRejection.ConditionFailed, $"{what} {WriteCondition.StaleRead}");
 
+    /// <summary>A transaction converts related tables one by one, so only its commit can tell that one is left out.</summary>
+    private static CommitResult.Rejected? RefuseMixedReferences(DatabaseSchema schema, IEnumerable<SchemaRow> rows)
+    {
+        foreach (var row in rows)
+        {
+            if (row.Declaration is not TableDeclaration { StagedAs: null } table) continue;
+            if (schema.RelatedOfOtherConsistency(table).FirstOrDefault() is not { } other) continue;
+            var message = $"a foreign key joins \"{table.Name}\" and \"{other.Name}\", which would have different consistency: "
+                + "convert both in one transaction";
+            return new(CommitRejection.InvalidSchema, message) { State = "0A000" };
+        }
+
+        return null;
+    }
+
     private CommitResult.Rejected? Refuse(SchemaRow row)
     {
         var name = new TableName(row.Table ?? "");
@@ -68,6 +84,14 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         if (group.State.Schema.Versions.GetValueOrDefault(row.Key) != row.Seen) return Overtaken($"The declaration of {row.Key.Replace('/', ' ')}");
         if (group.State.Name.IsSystem || group.State.Name == DatabaseName.Access)
             return new(CommitRejection.InvalidSchema, $"The schema of '{group.State.Name}' belongs to the node");
+
+        // Rows with a later version than a drop or truncation count for the next table of that name.
+        if (row.Received?.Newest - stamp.Version is > 0 and var aheadMs)
+        {
+            return new(CommitRejection.Overloaded, $"Table '{name}' was not dropped or truncated, because this node has writes from a clock that is "
+                + $"{aheadMs:0} ms ahead, which could survive: correct the clock, and retry after that time");
+        }
+
         if (row.Declaration is not TableDeclaration table) return null;
         if (table.Name.AsSpan().ContainsAny('/', '`'))
             return new(CommitRejection.InvalidSchema, $"'{table.Name}' cannot name a table: leave out slashes and backticks");
@@ -150,9 +174,23 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
             : row with { Seen = 0, Line = stamp.Version, IsFirst = namesakes is not [] && !namesakes.Exists(group.State.Schema.Versions.ContainsKey) };
         if (row.Declaration is not TableDeclaration { Life: var life } table) return row;
         if (life.IsRenamePending is not null) life = life.RenamedTo(table.Name, stamp.Version);
+        if (life.Began == 0) life = life with { ReplacedAt = ReplacedAt(table) };
         life = life.Began > 0 ? life : life.Stage is { } stage
             ? life with { Began = group.State.Tables[new TableName(stage)].Definition.Began, SwappedAt = stamp.Version }
             : life with { Began = stamp.Version };
         return row with { Declaration = table with { Life = life with { Line = row.Line } } };
+    }
+
+    /// <inheritdoc cref="TableLife.ReplacedAt"/>
+    private double? ReplacedAt(TableDeclaration successor)
+    {
+        var (schema, name) = (group.State.Schema, new TableName(successor.Name));
+        if (successor is not { StagedAs: null, Placement.IsByCluster: false } || !schema.Versions.ContainsKey(successor.RowKey)) return null;
+        var predecessor = (Find(successor.Name) ?? group.State.Dropped.GetValueOrDefault(name))?.Definition;
+        if (!successor.Placement.HasLocalConstraints && predecessor?.HasLocalConstraints != true) return null;
+
+        // Only a truncation ends an eventually consistent table without a fence, and late writes outlast it.
+        var isFenced = schema.Fences.Exists(fence => fence.Name == successor.Name);
+        return !isFenced && schema.Table(successor.Name) is { Placement.IsByCluster: false } truncated ? truncated.Life.ReplacedAt : stamp.Version;
     }
 }

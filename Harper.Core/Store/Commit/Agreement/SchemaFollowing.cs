@@ -65,7 +65,10 @@ internal static class SchemaFollowing
         var now = row.Current is { Alive: true } alive ? SchemaRow.Read(row.Key, alive.Value) : new SchemaRow(SchemaRow.KeyOf(row.Key), null);
         var known = before.Versions.GetValueOrDefault(now.Key);
         var version = row.Current?.Base.Version ?? Math.Max(known, row.Table.Definition.DroppedUpTo);
-        if (row.Current is { Alive: true } ? version == known : known == 0) return;
+
+        // A file repair can lose the declaration of a stage and keep its table.
+        var hasStage = now.Table is { } stage && HiddenTables.IsStage(stage) && state.Tables.ContainsKey(new TableName(stage));
+        if (row.Current is { Alive: true } ? version == known : known == 0 && !hasStage) return;
         state.Schema = row.Current is { Alive: true } ? before.With(now, version) : before.Without(now.Key);
         group.OnUndo(() => state.Schema = before);
         group.SchemaChanged = true;
@@ -80,18 +83,20 @@ internal static class SchemaFollowing
             var isOwnDrop = now.Declaration is null && before.Table(table)?.Life.Line == now.Line;
             var displaced = DisplacedTables.NameOf(name, version);
             if (!isOwnDrop || !state.Tables.TryGetValue(displaced, out var aside)) return;
-            SaveUnseen(group, aside, row, now, version);
+            SaveUnseen(group, aside, row, now, version, hasOutdatedWrites: false);
             TableChanges.Drop(group, state.Tables[displaced]);
             return;
         }
 
         var present = state.Tables.GetValueOrDefault(name);
+        var hasOutdatedWrites = known > 0 && now.Declaration is TableDeclaration { Life: var life } && life.ReplacedAt > known
+            && OutdatedWrites.Withdraw(group, name, life.Began);
         if (now.Line > 0 && present?.Definition.Declaration is { } other && other.Life.Line != now.Line) Displace(group, present, version);
         else if (present?.Definition.Declaration is { } own && own.Life.Identity != (now.Declaration as TableDeclaration)?.Life.Identity)
-            SaveUnseen(group, present, row, now, version);
+            SaveUnseen(group, present, row, now, version, hasOutdatedWrites);
         if (now.Declaration is not TableDeclaration declared) End(group, name, version);
         else if (state.Tables.GetValueOrDefault(name)?.Definition.Declaration?.Life.Identity == declared.Life.Identity) Alter(group, present!, declared);
-        else Begin(group, name, declared);
+        else Begin(group, name, declared, hasOutdatedWrites);
         DeferredTables.Resume(group, name);
     }
 
@@ -140,14 +145,14 @@ internal static class SchemaFollowing
         Rename(group, table, table.Definition with { Name = name, Declaration = null, Replicate = false, AgreedSince = 0, Exported = false });
     }
 
-    private static void SaveUnseen(CommitGroup group, TableState table, PendingRow row, SchemaRow next, double version)
+    private static void SaveUnseen(CommitGroup group, TableState table, PendingRow row, SchemaRow next, double version, bool hasOutdatedWrites)
     {
         // A full copy can skip a drop. Its vector is then unknown, and that of a later drop also covers the writes that came too late for it.
         var hasSkippedDrop = next.Received?.Began > table.Definition.Declaration?.Life.Began;
         var received = row.Current is null || hasSkippedDrop ? UnseenRows.KeptElsewhere(group, table) : next.Received;
         if (received is null) return;
         var before = next.Declaration is TableDeclaration { Placement.IsByCluster: false } successor ? successor.Life.Began : double.PositiveInfinity;
-        if (EarlyRows.Unlogged(group, table, before) is null) before = double.PositiveInfinity;
+        if (hasOutdatedWrites || EarlyRows.Unlogged(group, table, before) is null) before = double.PositiveInfinity;
         new UnseenRows(group, received, before).Save(table, new TableName(next.Table!), version);
     }
 
@@ -166,7 +171,7 @@ internal static class SchemaFollowing
         TableChanges.Drop(group, table);
     }
 
-    private static void Begin(CommitGroup group, TableName name, TableDeclaration declared)
+    private static void Begin(CommitGroup group, TableName name, TableDeclaration declared, bool hasOutdatedWrites)
     {
         var (state, life, spec) = (group.State, declared.Life, DeclaredTables.SpecOf(declared));
         var earlier = state.Tables.GetValueOrDefault(name)?.Definition;
@@ -181,6 +186,7 @@ internal static class SchemaFollowing
         {
             if (earlier is not null && life.Renames is null && !declared.Placement.IsByCluster)
                 early = EarlyRows.Unlogged(group, state.Tables[name], life.Began);
+            if (hasOutdatedWrites) early?.RemoveAll(change => change.Stamp.Origin == state.Self);
             End(group, name, Math.BitDecrement(Math.Max(life.Began, life.RenamedAt)));
         }
 
@@ -216,6 +222,9 @@ internal static class SchemaFollowing
     {
         var changesRecords = declared.HasUnloggedColumns && table.Definition.Declaration is { } old
             && (old.LastColumn, old.Columns.Length) != (declared.LastColumn, declared.Columns.Length);
+        var drop = table.Definition.Declaration is { } known && known.ColumnDrop != declared.ColumnDrop ? declared.ColumnDrop : null;
+        var unseen = drop is null ? null : new UnseenColumnWrites(group, table, declared, drop);
+        unseen?.Find();
         AttributeRenames.Follow(group, table, declared.Life.Former);
         var (before, spec, last) = (table.Definition, DeclaredTables.SpecOf(declared), table.Stored.LastAttributeId);
         var after = TableChanges.WithOptions(before, spec) with { Declaration = declared, Attributes = [.. spec.Attributes.Select(Numbered)] };
@@ -228,6 +237,7 @@ internal static class SchemaFollowing
         AttributeRenames.Revise(group, table, after, last);
         if (declared.HasMissingValues && table.Renaming is { } renaming) AttributeRenames.Relabel(group, table, renaming);
         if (changesRecords) group.State.NoteUnlogged(table.Name);
+        unseen?.Save();
 
         AttributeDefinition Numbered(AttributeDefinition wanted) =>
             wanted with { Id = before.Find(wanted.Name) is { } present && (present.Indexed || !wanted.Indexed) ? present.Id : ++last };

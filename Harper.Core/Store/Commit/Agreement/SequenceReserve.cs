@@ -24,10 +24,10 @@ internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCou
 
     private SequenceCounter Stored => Given.Following(Sequence).Take(Left).LastOrDefault(Given);
 
-    /// <summary>That of a sequence whose stored counter is exact.</summary>
     /// <summary>By the name of a sequence. Every draw asks, and a schema may have thousands of tables.</summary>
     private static readonly ConditionalWeakTable<DatabaseSchema, ConcurrentDictionary<string, bool>> DrawnInRounds = [];
 
+    /// <summary>That of a sequence whose stored counter is exact.</summary>
     public static SequenceReserve None(SequenceDeclaration sequence, long nowMs) => new(sequence, default, 0, 0, nowMs);
 
     /// <summary>Whether a round may draw from a sequence by itself, for the default of a column that a write lacks. Such a draw would pass a reserve.</summary>
@@ -42,19 +42,14 @@ internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCou
     public bool HasRested(long nowMs) => nowMs - UsedAtMs > RestMs;
 
     /// <summary>How many values to draw beyond those that are asked for. None near the end of the sequence, where each counts.</summary>
-    public int Ahead(int count)
-    {
-        var room = ((Int128)(Sequence.Increment > 0 ? Sequence.Most : Sequence.Least) - Given.Last) / Sequence.Increment;
-        return !IsBusy || !Given.IsGiven || count > MostAhead || room < 4 * MostAhead ? 0 : Streak;
-    }
+    public int Ahead(int count) => !IsBusy || !Given.IsGiven || count > MostAhead || IsNearEnd(Given) ? 0 : Streak;
 
     /// <summary>How many values to draw in the background, so that no client waits for a distant quorum. 0 if enough are left.</summary>
     /// <param name="counter">About where the sequence stands.</param>
     public int Refill(SequenceCounter counter)
     {
-        var room = ((Int128)(Sequence.Increment > 0 ? Sequence.Most : Sequence.Least) - counter.Last) / Sequence.Increment;
         var wanted = Math.Max(Streak, FewestAhead);
-        return Left > wanted / 2 || room < 4 * MostAhead ? 0 : wanted;
+        return Left > wanted / 2 || IsNearEnd(counter) ? 0 : wanted;
     }
 
     /// <summary>After a round has drawn so many values. The earlier ones become a gap if anything else has moved the counter.</summary>
@@ -71,4 +66,7 @@ internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCou
     /// <summary>After so many values, which it must have, were given out.</summary>
     public SequenceReserve Without(int count, long nowMs) => new(
         Sequence, Given.Following(Sequence).Take(count).LastOrDefault(Given), Left - count, HasRested(nowMs) ? 1 : Math.Min(Streak + 1, MostAhead), nowMs);
+
+    private bool IsNearEnd(SequenceCounter counter) =>
+        ((Int128)(Sequence.Increment > 0 ? Sequence.Most : Sequence.Least) - counter.Last) / Sequence.Increment < 4 * MostAhead;
 }

@@ -19,7 +19,11 @@ internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local
     /// <exception cref="OperationError">400: the transaction cannot be decided as one.</exception>
     public static WriteSplit? Of(DatabaseCatalog catalog, CommitRequest.Local request)
     {
-        if (request.Writes is [{ Table: var leading }, ..] && HiddenTables.Has(leading)) return OfDeclared(catalog, request);
+        if (request.Writes is [var leading, ..] && HiddenTables.Has(leading.Table) && !IsLocalNotification(catalog, leading))
+        {
+            return OfDeclared(catalog, request);
+        }
+
         LocalWrite? agreed = null, ordinary = null;
         var needsHere = false;
         foreach (ref readonly var write in request.Writes.AsSpan())
@@ -52,13 +56,17 @@ internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local
         return new WriteSplit(here, request with { Writes = rest, Loans = default }, WritesHere: false);
     }
 
+    /// <summary>Whether a write is the NOTIFY of a database in which those need no leader.</summary>
+    public static bool IsLocalNotification(DatabaseCatalog catalog, in LocalWrite write) =>
+        write.Mode == WriteMode.Publish && write.Table == HiddenTables.Sequences && catalog.Schema.IsActiveActive;
+
     /// <summary>The cluster judges all of it, and its tables count as it declares them.</summary>
     private static WriteSplit OfDeclared(DatabaseCatalog catalog, CommitRequest.Local request)
     {
         var declared = SchemaRow.Leading(request.Writes).Select(row => row.Declaration).OfType<TableDeclaration>().ToLookup(table => table.Name);
         foreach (var name in Proposal.TablesOf(request).Where(name => !HiddenTables.Has(name)))
         {
-            if (declared[name.Value].FirstOrDefault()?.Placement.IsByCluster ?? catalog.Find(name)?.IsAgreed ?? true) continue;
+            if (declared[name.Value].FirstOrDefault()?.Placement.HasConstraints ?? catalog.Find(name)?.HasLocks ?? true) continue;
             throw OperationError.Bad(Exclusions.WordsOf(TableFeature.DeclaringWithRows, name.Value));
         }
 

@@ -19,16 +19,22 @@ internal sealed class ConstrainedWrites
     private readonly TransactionChanges _changes;
     private readonly ConstraintJudge _judge;
     private readonly WriterRows _rows;
+    private readonly bool _isLeader;
 
     /// <summary>Some write has left the actions of foreign keys to the writer.</summary>
     private bool _takesActions;
 
-    public ConstrainedWrites(CommitGroup group, TransactionChanges changes)
+    /// <param name="isLeader">The transaction is evaluated for a Raft entry. Its session has then checked all local constraints.</param>
+    public ConstrainedWrites(CommitGroup group, TransactionChanges changes, CommitRequest.Local request, bool isLeader)
     {
-        (_group, _changes, _judge) = (group, changes, JudgeOf(group));
+        (_group, _changes, _judge, _isLeader) = (group, changes, JudgeOf(group), isLeader);
         _rows = (WriterRows)_judge.Rows;
         _rows.Changes = changes;
+        (_rows.IsLeader, _rows.DrawnValues) = (isLeader, request.SequenceDefaults?.Open());
     }
+
+    /// <summary>That of the transaction.</summary>
+    public Identity.NodeName Origin { get; init; }
 
     /// <summary>The counter from which the transaction has drawn values, as it stood before; null: it has asked for none.</summary>
     public SequenceCounter? Drawn { get; private set; }
@@ -37,6 +43,7 @@ internal sealed class ConstrainedWrites
 
     public static CommitResult.Rejected RefusalOf(OperationError error) =>
         IndexNotReady.Is(error) ? new(CommitRejection.Overloaded, error.Message) { State = IndexNotReady.State } :
+        error.Case == WriteCase.Replan ? new(CommitRejection.Overloaded, error.Message) { Case = WriteCase.Replan } :
         error.BlockedBy is { } intents ? IntentConflict.Rejection(intents) :
         new(error.Status switch { 409 => CommitRejection.RecordExists, 413 => CommitRejection.TooLarge, _ => CommitRejection.InvalidValue }, error.Message)
         {
@@ -85,6 +92,17 @@ internal sealed class ConstrainedWrites
             return new(CommitRejection.ConditionFailed, $"The sequence {WriteCondition.StaleRead}");
         if (write.Source == WriteSource.Client && row.Table.Definition.Declaration is { IsMaterializedView: true, StagedAs: null })
             return new(CommitRejection.InvalidValue, $"'{write.Table}' is a materialized view, which only REFRESH MATERIALIZED VIEW can change");
+        if (kind != ChangeKind.Put && row.Table.Definition.HasLocalConstraints)
+        {
+            if (_isLeader)
+            {
+                if (kind == ChangeKind.Patch && _changes.Of(row) is null) value = EventualUpdates.Marked(value, _group.Shapes);
+                return null;
+            }
+
+            if (_group.Positions.Missing is not null && _rows.Now(row) is null) return EventualGuard.LacksRows(_group, row.Table.Definition);
+        }
+
         try
         {
             if (write.Source == WriteSource.Client && row.Table.Definition.Declaration is { Triggers: not null }) RefuseTriggers(write, row, kind);
@@ -101,7 +119,16 @@ internal sealed class ConstrainedWrites
     }
 
     /// <summary>Takes the actions of foreign keys, and judges all rows. It comes after the last write, and before the changes are applied.</summary>
-    public CommitResult.Rejected? Finish(CommitRequest.Local request, RequiredLocks? locks)
+    public CommitResult.Rejected? Finish(CommitRequest.Local request, DraftResolution? draft)
+    {
+        if (draft is not null || request.Gate is not { } gate) return Check(request, draft?.Locks);
+        var locks = new RequiredLocks(_group.State.Name);
+        var violation = Check(request, locks);
+        // An open transaction may be about to remove the cause of a violation.
+        return gate.TryPass(locks) ? violation : DraftResolution.Locked;
+    }
+
+    private CommitResult.Rejected? Check(CommitRequest.Local request, RequiredLocks? locks)
     {
         var isChecked = request.Locks?.UncheckedTables is [_, ..] exempt ? Outside(exempt) : static _ => true;
         _judge.Locks = locks;
@@ -158,13 +185,14 @@ internal sealed class ConstrainedWrites
         return changes.Count > written;
     }
 
-    /// <summary>The rows of agreed tables, each as it was before the transaction and as it is now.</summary>
+    /// <summary>The rows whose constraints this writer checks, each as it was before the transaction and as it is now.</summary>
     private List<RowChange> NetChanges()
     {
         var changes = new List<RowChange>(_changes.Count);
         for (var i = 0; i < _changes.Count; i++)
         {
-            if (_changes.Row(i) is { Table.Definition.Declaration.Placement.IsByCluster: true } row)
+            if (_changes.Row(i) is not { Table.Definition.Declaration.Placement: { } placement } row) continue;
+            if (_isLeader ? placement.IsByCluster : placement.HasLocalConstraints)
                 changes.Add(new RowChange(row.Table.Definition, row.Key, _rows.Before(row), _rows.Now(row)));
         }
 
@@ -172,22 +200,31 @@ internal sealed class ConstrainedWrites
     }
 
     /// <summary>A node that has not yet heard of a restart would count on under the former id.</summary>
-    private bool HasEnded(string id) => !_rows.Schema.HasSequenceWithId(id);
+    private bool HasEnded(string id) =>
+        !_rows.Schema.HasSequenceWithId(id) && !TransactionLog.ReplicationSlot.IsKey(id);
 
     private EncodedRecord Draw(PendingRow row, EncodedRecord value)
     {
+        if (SequenceAllocation.Evaluate(value, _rows.Now(row), Origin.Value, _group.Shapes) is { } evaluated)
+        {
+            Drawn = evaluated.Before;
+            return evaluated.Row;
+        }
+
         if (SequenceCounter.Asked(value) is not var (sequence, count)) return value;
-        var before = SequenceCounter.Of(sequence, _rows.Now(row));
-        Drawn = before;
-        return before.Following(sequence).Take(count).LastOrDefault(before).ToRecord(sequence, _group.Shapes);
+        var before = SequenceAllocation.Of(sequence, _rows.Now(row));
+        var after = before with { Counter = before.Counter.Following(sequence).Take(count).LastOrDefault(before.Counter) };
+        Drawn = before.Counter;
+        return after.ToRecord(sequence, _group.Shapes);
     }
 
     private (ChangeKind, EncodedRecord) Completed(TableDeclaration table, in LocalWrite write, PendingRow row, ChangeKind kind, EncodedRecord value)
     {
         var before = _rows.Now(row);
 
-        // The cluster has every row of an agreed table, so a patch that finds none makes it.
-        if (table.Placement.IsByCluster && before is null && kind == ChangeKind.Patch) (kind, value) = (ChangeKind.Put, WithKey(row, Counter.Begin(value)));
+        // Constraints need the whole row, so a patch that finds none makes it.
+        if (table.Placement.HasConstraints && before is null && kind == ChangeKind.Patch)
+            (kind, value) = (ChangeKind.Put, WithKey(row, Counter.Begin(value)));
         if (kind == ChangeKind.Put && write.Source == WriteSource.Client && table.StagedAs is null)
         {
             RefuseUnfitKey(table, value);
@@ -198,7 +235,7 @@ internal sealed class ConstrainedWrites
             throw OperationError.Bad($"A row of '{table.Name}' cannot expire, because the foreign key '{reference.Key.Name}' refers to it: delete it instead");
         if (kind == ChangeKind.Put) value = MissingValues.WithNulls(table, value, _group.Shapes);
         if (table.HasGenerated) value = WithGenerated(table, write, value, before, kind == ChangeKind.Put ? null : before);
-        if (!table.Placement.IsByCluster) CheckAlone(table, write.Source, kind, value);
+        if (!table.Placement.HasConstraints) CheckAlone(table, write.Source, kind, value);
         return (kind, value);
     }
 

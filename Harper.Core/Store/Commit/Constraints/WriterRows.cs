@@ -30,6 +30,12 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
     /// <summary>The transaction whose changes are not applied yet; null: there is none.</summary>
     public TransactionChanges? Changes { get; set => (field, _budgeted) = (value, null); }
 
+    /// <summary>Only the leader can move the counter of a sequence.</summary>
+    public bool IsLeader { get; set; }
+
+    /// <inheritdoc cref="SequenceDefaults.Open"/>
+    public Dictionary<string, Queue<long>>? DrawnValues { get; set; }
+
     /// <summary>The time for which it computes defaults.</summary>
     public double Moment { get; } = group.Now;
 
@@ -50,6 +56,8 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
         var state = group.State.Tables[table.Name];
         return group.HasUsed(state, key) ? Now(group.Find(state, key)) : Seen(table, key, group.ReadStored(state, key));
     }
+
+    public override EncodedRecord? Committed(TableDefinition table, RecordKey key) => Before(group.Find(group.State.Tables[table.Name], key));
 
     public override bool Expires(TableDefinition table, RecordKey key)
     {
@@ -97,17 +105,26 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
         if (change.MovedFrom is { } former) Add(group.Find(table, former), ChangeKind.Delete, EncodedRecord.Empty);
         var row = group.Find(table, change.Key);
         if (change.After is not { } after) Add(row, ChangeKind.Delete, EncodedRecord.Empty);
-        else if (change.MovedFrom is null) Add(row, ChangeKind.Patch, patch);
+        else if (change.MovedFrom is null) Add(row, ChangeKind.Patch, IsMerged(row) ? EventualUpdates.Marked(patch, group.Shapes) : patch);
         else Add(row, ChangeKind.Put, after);
     }
 
     public override long Next(string sequence)
     {
         var declared = Schema.Sequence(sequence) ?? throw new OperationError(400, $"relation \"{sequence}\" does not exist") { Sql = ("42P01", null) };
-        var row = group.Find(group.State.Tables[HiddenTables.Sequences], SequenceCounter.KeyOf(declared));
-        foreach (var next in SequenceCounter.Of(declared, Now(row)).Following(declared))
+        if (!IsLeader)
         {
-            Changes!.Add(row, new Change(row.Table.Name, row.Key, ChangeKind.Put, next.ToRecord(declared, group.Shapes)));
+            if (DrawnValues?.GetValueOrDefault(declared.Id)?.TryDequeue(out var drawn) == true) return drawn;
+
+            // A row or a default has changed since the request counted its values.
+            throw WriteResult.Replan($"A default needs an unforeseen value of sequence '{sequence}', so nothing was written: retry, or write through SQL");
+        }
+
+        var row = group.Find(group.State.Tables[HiddenTables.Sequences], SequenceCounter.KeyOf(declared));
+        var stored = SequenceAllocation.Of(declared, Now(row));
+        foreach (var next in stored.Counter.Following(declared))
+        {
+            Changes!.Add(row, new Change(row.Table.Name, row.Key, ChangeKind.Put, (stored with { Counter = next }).ToRecord(declared, group.Shapes)));
             return next.Last;
         }
 
@@ -163,6 +180,9 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
             IsSingleCommit = true,
             MaxStoredBytes = Math.Max(MaxComputedBytes, group.State.Settings.MaxTransactionBytes),
         };
+
+    /// <summary>Whether a patch of the row will merge with the writes of other nodes, and is not folded into an earlier change.</summary>
+    private bool IsMerged(PendingRow row) => row.Table.Definition.HasLocalConstraints && Changes!.Of(row) is null;
 
     private void Add(PendingRow row, ChangeKind kind, EncodedRecord value)
     {

@@ -101,7 +101,7 @@ internal static class EdgeResolution
                 // A hub whose row lacks a write of the edge names that write after the stamp of its own row.
                 var isRefusal = first > 0
                     && changes[first - 1] is { Leaves: true, Copied.Change: var last } && last.Key == change.Key && last.Table == change.Table;
-                changed += Leave(group, filter, change, stamp, isRefusal) ? 1 : 0;
+                changed += Leave(group, request, change, stamp, isRefusal) ? 1 : 0;
                 continue;
             }
 
@@ -114,11 +114,11 @@ internal static class EdgeResolution
             if (filter.Edge != group.State.Self) LeaveOutPurged(group, request.Via, taken);
             else if (DefersWholeRow(group, request, taken)) continue;
             var summed = filter.Edge == group.State.Self && taken.Count > 0 && IsOfSpreadTable(group, change) ? CopiedSums.United(group, taken) : null;
-            if (watermarks.Count == 0) LeaveOutAddedUp(group, taken);
-            else if (taken.Count > 0) taken.AddRange(watermarks);
+            var hasLeftOut = watermarks.Count == 0 && LeaveOutAddedUp(group, taken);
+            if (taken.Count > 0) taken.AddRange(watermarks);
 
             // A hub logs all, because its peers hear of these rows by no copy.
-            changed += CopyResolution.MergeAll(group, [.. taken], request.Via, fromOriginal: false, isLate: request.Sweep is null);
+            changed += CopyResolution.MergeAll(group, [.. taken], request.Via, fromOriginal: false, isLate: request.Sweep is null, findsSummed: !hasLeftOut);
             if (summed is var (row, united)) group.Replace(row, united);
         }
 
@@ -177,8 +177,9 @@ internal static class EdgeResolution
     private static CopiedChange Adopted(CommitGroup group, NodeName via, in CopiedChange copied) =>
         Values.BlobValue.Files(copied.Change.Value) is null ? copied : copied with { Change = group.State.Blobs.Adopt(group, via, copied.Change) };
 
-    private static bool Leave(CommitGroup group, RowFilter filter, in Change change, Stamp stamp, bool isRefusal)
+    private static bool Leave(CommitGroup group, CommitRequest.FilteredRows request, in Change change, Stamp stamp, bool isRefusal)
     {
+        var filter = request.Filter;
         if (filter.Edge != group.State.Self) return false;
 
         // The rest of that commit is still to come, and a linearizable read must wait for it.
@@ -187,10 +188,14 @@ internal static class EdgeResolution
         if (!table.Definition.Allows(TableFeature.RowFilter) || group.Find(table, change.Key) is not { Current: { IsGoneHere: false } current } row)
             return false;
 
-        // Another hub has given the row back since. A write that this hub has refused must go all the same.
+        // Another hub has given the row back since, or the edge has created it again. A write that this hub has refused must go all the same.
         var condition = filter.Down[change.Table];
-        var isBack = condition.Matches(current) && condition.DecidedBy(current) is var decided && decided > stamp && decided.Origin != group.State.Self;
+        var isBack = condition.Matches(current) && condition.DecidedBy(current) is var decided && decided > stamp
+            && (decided.Origin != group.State.Self || stamp.Origin == group.State.Self);
         if (isBack && !(stamp.Origin == group.State.Self && current.Has(stamp))) return false;
+
+        var receipt = stamp.Origin == group.State.Self ? stamp.Version : 0;
+        if (GivenMarks.HasLocalWrite(group, row, request, receipt)) return false;
 
         // The hub has not had the change that gives the row away. It will speak again, and until then a copy may need the row to bring that change.
         var givenAway = GivenAwayAt(group, row, condition);
@@ -307,19 +312,22 @@ internal static class EdgeResolution
     /// The two nodes settle in their own time, so a row may bring an addition that the value here holds already (rule 33). That is not so if the row also
     /// brings a newer value to add to. A row without a base knows what it holds by its stamps.
     /// </summary>
-    private static void LeaveOutAddedUp(CommitGroup group, List<CopiedChange> changes)
+    /// <returns>Whether any were left out. Among the rest, a new increment of the same amount would pass for the folded one.</returns>
+    private static bool LeaveOutAddedUp(CommitGroup group, List<CopiedChange> changes)
     {
-        if (!changes.Exists(IsSettled)) return;
+        if (!changes.Exists(IsSettled)) return false;
         var table = group.State.FindRows(changes[0].Change.Table)!;
-        if (group.Find(table, changes[0].Change.Key).Current is not { Alive: true } own || CounterWatermarks.Has(own)) return;
+        if (group.Find(table, changes[0].Change.Key) is not { Current: { Alive: true } own } row || CounterWatermarks.Has(own)) return false;
         var theirs = Merged(table, null, changes);
-        changes.RemoveAll(copied => IsSettled(copied) && AddsToOwnValue(copied.Change) && !ListsOlder(copied));
+        var summed = SettledSums.SummedHere(row, [.. changes]) ?? [];
+        return changes.RemoveAll(copied => summed.Contains(copied.Stamp) || (IsSettled(copied) && AddsToOwnValue(copied.Change) && !ListsOlder(copied))) > 0;
 
         // Increments are folded oldest first.
         bool ListsOlder(CopiedChange copied) => own.OpenAdds.Any(add => add.Stamp < copied.Stamp && copied.Change.Value.Shape.IndexOf(add.Name) >= 0);
 
         bool IsSettled(CopiedChange copied) =>
-            copied.Change.Kind == ChangeKind.Patch && copied.Stamp.Version <= group.Positions.SettledTo && Counter.HasAdd(copied.Change.Value);
+            copied.Change.Kind == ChangeKind.Patch && copied.Stamp.Version <= group.Positions.SettledTo && Counter.HasAdd(copied.Change.Value)
+            && !CounterRuns.AreIn(copied.Change.Value);
 
         bool AddsToOwnValue(in Change patch)
         {

@@ -33,6 +33,7 @@ internal static class EdgeSweep
             }
 
             if (isAhead && request.Filter.Down[range.Table].Matches(current)) continue;
+            if (GivenMarks.HasLocalWrite(group, row, request, sweep.Receipts.GetValueOrDefault(key))) continue;
 
             // A Raft commit that the edge lacks may have removed the row, so reads must wait for that.
             var origin = current.Latest.Origin;

@@ -1,5 +1,7 @@
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -29,6 +31,61 @@ internal static class GivenMarks
         || (row.Changed && group.Logged.Any(entry => entry.Stamp == stamp && entry.Changes.Any(logged => logged.Change.Key == row.Key
             && logged.Change.Table == row.Table.Name && logged.Note is { } note && (double.IsNaN(entry.Previous) || note.Kind.HasFlag(RowNoteKind.Given)))));
 
+    /// <summary>
+    /// Whether this edge has moved the row out of its filter, and has given all its writes to it. A hub is about to remove such a row, so the next write
+    /// must reach that hub's quarantine. Until the copy after a change of the filter, the row may only be one that the former filter has matched.
+    /// </summary>
+    public static bool AwaitsRemoval(CommitGroup group, PendingRow row, Row? before)
+    {
+        var (self, table) = (group.State.Self, row.Table.Name);
+        foreach (var (hub, filter) in group.Positions.RowFilters)
+        {
+            if (filter.Edge != self) return false;
+            if (before is null || filter.ConditionOf(table, toEdge: true) is not { } condition) continue;
+            var isMovedOut = condition.StandingOf(before) == Standing.Foreign && condition.DecidedBy(before).Origin == self;
+            var isCopied = group.Positions.Taken.GetValueOrDefault(hub)?.Allows(table) != false;
+            if (isMovedOut && isCopied) return Reaches(group, row, LastWriteOf(self, before));
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether the edge keeps its last write to the row to itself. That write is nowhere else, so no hub may remove the row.</summary>
+    /// <param name="receipt">The version of a write to this row that the hub has named; 0: it has named none.</param>
+    public static bool HasLocalWrite(CommitGroup group, PendingRow row, CommitRequest.FilteredRows request, double receipt)
+    {
+        if (row.Current is not { HasValues: true } current) return false;
+        var (self, table, givenWhole) = (group.State.Self, row.Table.Name, group.Positions.GivenWhole);
+        var sent = request.Filter.ConditionOf(table, toEdge: false);
+        var isWithheld = request.Withheld.Allows(table);
+        if (sent is null && !isWithheld) return false;
+
+        // No receipt names a settled increment, so one counts only where a row that the edge receives can have writes that it does not send.
+        var sendsWhatItReceives = !isWithheld && request.Filter.Down[table].IsSame(sent);
+        var last = sendsWhatItReceives ? LastWriteOf(self, current) : LastWriteOrIncrementOf(self, current);
+        if (last.Version <= Math.Max(receipt, givenWhole.Of(request.Via, table))) return false;
+        if (isWithheld || sent is null) return true;
+        if (Reaches(group, row, last)) return false;
+        return !sent.Matches(current) || (!sendsWhatItReceives && HubMadeItMatch(group, table, sent, current, last));
+    }
+
+    /// <summary>Whether the edge sends a write to a row whose earlier write it has not sent. The new mark would hide that one, so both must be sent.</summary>
+    public static bool FollowsUnsentWrite(CommitGroup group, PendingRow row, Row? before, Stamp stamp)
+    {
+        if (before is not { HasValues: true }) return false;
+        var (self, table) = (group.State.Self, row.Table.Name);
+        foreach (var (_, filter) in group.Positions.RowFilters)
+        {
+            if (filter.Edge != self) return false;
+            if (filter.ConditionOf(table, toEdge: false) is not { } sent || filter.ConditionOf(table, toEdge: true) is not { } received) continue;
+            if (received.IsSame(sent) || !sent.Matches(before)) continue;
+            var last = LastWriteOrIncrementOf(self, before);
+            return last < stamp && HubMadeItMatch(group, table, sent, before, last) && !Reaches(group, row, last);
+        }
+
+        return false;
+    }
+
     /// <summary>Marks the rows that a group gives, and removes the marks of those that it ends. A write that a hub brings back was given too.</summary>
     public static void Write(CommitGroup group)
     {
@@ -47,6 +104,19 @@ internal static class GivenMarks
             if (row is { Changed: true, Current: null } && !group.Watched(row.Table.Name).IsDefault)
                 group.Batch.Delete(Family.Index, KeyOf(row.Table.Id, row.Key));
     }
+
+    /// <summary>A copy gives a matching row without marking it. But no copy follows when a hub's change makes the row match.</summary>
+    private static bool HubMadeItMatch(CommitGroup group, TableName table, RowCondition sent, Row row, Stamp lastWrite)
+    {
+        var edgeSince = group.Positions.GivenWhole.Of(group.State.Self, table);
+        var isWrittenAsEdge = edgeSince > 0 && lastWrite.Version >= edgeSince;
+        return isWrittenAsEdge && sent.DecidedBy(row).Origin != group.State.Self;
+    }
+
+    private static Stamp LastWriteOf(NodeName node, Row row) => row.Stamps.Where(stamp => stamp.Origin == node).DefaultIfEmpty().Max();
+
+    private static Stamp LastWriteOrIncrementOf(NodeName node, Row row) =>
+        row.Adds.Select(add => add.Stamp).Where(stamp => stamp.Origin == node).Append(LastWriteOf(node, row)).Max();
 
     private static double VersionIn(ByteBuilder mark) => mark.Length == sizeof(double) ? new ByteParser(mark.Written).Double() : 0;
 

@@ -35,6 +35,9 @@ internal static class HubFollowing
     public static void OnCopyEnd(CommitGroup group, CommitRequest.CopyComplete request)
     {
         if (!group.Positions.ReceivesFilteredRows) return;
+
+        // For position 0, which means unknown, the hub would trust its stored acknowledgement. Position 1 is before everything.
+        if (request.Cursor.StartPosition == 0) OnApplied(group, new HubPosition(request.Cursor.Source, 1));
         foreach (var (origin, version) in request.Cursor.Vector.Concat(request.Rest?.Vector ?? []))
         {
             if (AgreedOrigin.Is(origin)) RemoteResolution.Saw(group, new Stamp(version, origin));

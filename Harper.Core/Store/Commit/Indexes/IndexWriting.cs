@@ -191,11 +191,7 @@ internal sealed class IndexWriting
         if (row.IsPassing) return null;
         if (row.IsEvicted) return Eviction.NextStepAt(row);
         if (!row.Exists) return row.Latest.Version;
-        if (row.Adds.IsEmpty) return null;
-        var oldest = double.PositiveInfinity;
-        foreach (var add in row.Adds)
-            if (!add.IsTrace && !add.IsSum) oldest = Math.Min(oldest, add.Stamp.Version);
-        return double.IsFinite(oldest) ? oldest : null;
+        return row.Adds.IsEmpty ? null : CounterRuns.FirstDue(row.Adds);
     }
 
     private static double? ExpiryTime(Row? row) => row is { IsListed: true } ? row.ExpiresAt : null;

@@ -1,5 +1,6 @@
 using Harper.Core.Identity;
 using Harper.Core.Positions;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
@@ -15,7 +16,7 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
     public static PurgedRows? In(CommitGroup group, NodeName source, CopyCursor? copy, CommitRequest.MergeRows? compared)
     {
         // A replica that has lost rows cannot tell them from deleted ones.
-        if (new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore || group.Positions.MayHaveLostRows) return null;
+        if (new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore) return null;
         if (group.Positions.Settled.IsEmpty || (copy is null && compared is null)) return null;
         if (copy is not null)
         {
@@ -32,9 +33,14 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
     {
         // A patch after the purge has made a row without a base, under which the deleted values would show again.
         // An older tombstone proves nothing either, because a stale peer may just have brought it back.
-        if (row.Current is { Alive: true } || row.Current?.Base >= copied.Stamp || copied.Change.Kind == ChangeKind.Delete) return false;
+        if (row.Current is { Alive: true } || row.Current?.Base >= copied.Stamp) return false;
+
+        // An old tombstone would hide from the stale peer's next copy that a later row of this key was deleted too.
+        if (copied.Change.Kind == ChangeKind.Delete && (!isSourceStale || HasChangeBefore(row.Current, copied.Stamp))) return false;
         var (table, stamp, positions) = (row.Table.Definition, copied.Stamp, group.Positions);
         if (!(isSourceStale || table.IsAgreed) || stamp.Version > positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
+
+        if (stamp.Version <= positions.LostUpTo) return false;
 
         // Of the declarations, only those of stages are ever deleted.
         var subject = SchemaRow.SubjectOf(table.Name, row.Key);
@@ -42,4 +48,6 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
         var isComplete = row.Table.Rules.HasEveryKey && table is { IsThinned: false, WasDroppedAlone: false } && positions.Since is null;
         return isComplete && RepeatedChanges.IsCovered(positions, stamp, subject) && !RepeatedChanges.IsSetAside(group, stamp);
     }
+
+    private static bool HasChangeBefore(Row? row, Stamp stamp) => row is not null && row.Stamps.Any(each => each != default && each < stamp);
 }

@@ -123,9 +123,9 @@ internal abstract class RowRules
     /// <summary>Stores a merged row whose counters this node folds by itself.</summary>
     protected static bool Keep(CommitGroup group, PendingRow row, MergeResult merged, in Change change, Stamp stamp)
     {
-        if (!merged.Changed) return false;
-        if (merged.Row.Adds.Length >= Counter.MaxAdds) EarlySums.OnMerged(group, row, merged.Row, change, stamp);
-        group.Replace(row, merged.Row);
-        return true;
+        if (merged.Changed && Counter.IsFull(merged.Row)) EarlySums.OnMerged(group, row, merged.Row, change, stamp);
+        if (merged.Changed) group.Replace(row, merged.Row);
+        group.State.RunWriter.OnMerged(group, row, change, stamp, merged.Changed);
+        return merged.Changed;
     }
 }

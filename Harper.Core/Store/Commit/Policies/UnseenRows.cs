@@ -17,7 +17,7 @@ namespace Harper.Core.Commit;
 /// Saves the rows of an eventually consistent table that another node has dropped or truncated before it received them. They go into a local
 /// table, which raises an alarm until an operator drops it (rule 54).
 /// </summary>
-/// <param name="before">Changes from this version on need no saving, because they count for the next table of that name.</param>
+/// <param name="before">Changes from this version on need no saving, if they count for the next table of that name.</param>
 internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, double before = double.PositiveInfinity)
 {
     /// <summary>One commit copies at most this much. Beyond that the whole table is kept, which needs no copying.</summary>
@@ -40,7 +40,7 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
     public void Save(TableState table, TableName name, double droppedAt)
     {
         if (table.Definition.IsAgreed || HiddenTables.Has(table.Name)) return;
-        var filters = FiltersOf(name);
+        var filters = IsDroppingEdge ? [] : SendingFiltersOf(group, name);
         if (filters is [] && received.Since == 0 && !MayHaveAny(table, name)) return;
         var into = DisplacedTables.NameOfDropped(name, droppedAt);
         while (group.State.Tables.ContainsKey(into)) into = DisplacedTables.NameOfDropped(name, ++droppedAt);
@@ -59,7 +59,7 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
         foreach (var (key, row) in unseen) group.Replace(group.Find(saved, key), Standalone(row));
     }
 
-    private static TableSpec SpecOf(TableDefinition table, TableName name) =>
+    public static TableSpec SpecOf(TableDefinition table, TableName name) =>
         new(name, table.PrimaryKey, [.. table.Attributes.Select(attribute => attribute with { Indexed = false, Nullable = true })])
         {
             SchemaDefined = table.SchemaDefined,
@@ -87,19 +87,26 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
     /// <summary>Of a row whose values are on other replicas, only this node's own writes are worth saving here.</summary>
     private bool IsUnseen(TableName table, Row row, List<RowCondition> filters) => row.IsSeen(group.Now) && row.Stamps.Any(stamp =>
     {
-        if (stamp.Version == 0 || stamp.Version >= before || AgreedOrigin.Is(stamp.Origin)) return false;
+        if (stamp.Version == 0 || CountsForSuccessor(row, stamp) || AgreedOrigin.Is(stamp.Origin)) return false;
         var isSkipped = !IsCovered(table, stamp) || row.Latest.Version <= received.Since;
         if (stamp.Origin == group.State.Self) return isSkipped || filters.Exists(filter => !filter.Matches(row));
         return isSkipped && !IsDroppingEdge && PartialRow.IsWhole(row.Value);
     });
 
+    /// <summary>An update of an older row finds no row in the next table. Only its origin can tell, since another node may have meant a new row.</summary>
+    private bool CountsForSuccessor(Row row, Stamp stamp)
+    {
+        var isOwnUpdateOfOldRow = stamp.Origin == group.State.Self && row.Alive && row.Base.Version < before;
+        return stamp.Version >= before && !isOwnUpdateOfOldRow;
+    }
+
     private bool IsCovered(TableName table, Stamp stamp) =>
         received.Covers(table, stamp, isOrdered: stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin));
 
-    /// <summary>The conditions that the writes of this edge must meet to reach the dropping node.</summary>
-    private List<RowCondition> FiltersOf(TableName table)
+    /// <summary>The conditions that the writes of this edge must meet to reach other nodes.</summary>
+    public static List<RowCondition> SendingFiltersOf(CommitGroup group, TableName table)
     {
-        var own = group.Positions.RowFilters.Values.Where(filter => filter.Edge == group.State.Self && !IsDroppingEdge);
+        var own = group.Positions.RowFilters.Values.Where(filter => filter.Edge == group.State.Self);
         return [.. own.Select(filter => filter.ConditionOf(table, toEdge: false)).OfType<RowCondition>()];
     }
 
@@ -117,12 +124,18 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
     {
         foreach (var row in group.Touched)
             if (row.Table == table && row.Current is { } current) yield return (row.Key, current);
+        foreach (var stored in StoredRowsOf(group, table, table.Shapes))
+            if (!group.HasUsed(table, stored.Key)) yield return stored;
+    }
+
+    public static IEnumerable<(RecordKey Key, Row Row)> StoredRowsOf(CommitGroup group, TableState table, IRowDictionary shapes)
+    {
         var prefix = StoreKeys.Table(table.Id);
         using var rows = group.State.Store.Cursor(Family.Rows);
         for (rows.Seek(prefix); rows.Valid && rows.Key.StartsWith(prefix); rows.Next())
         {
             var key = new RecordKey(rows.Key[prefix.Length..].ToArray());
-            if (!group.HasUsed(table, key) && RowCodec.ReadIfWhole(rows.Value.ToArray(), table.Shapes) is { } row) yield return (key, row);
+            if (RowCodec.ReadIfWhole(rows.Value.ToArray(), shapes) is { } row) yield return (key, row);
         }
     }
 }

@@ -47,7 +47,8 @@ internal sealed class WholeRowRules : RowRules
         return settled;
 
         // The increments of a Harper node arrive in any order, so no watermark could describe them.
-        Row Folded(Row row) => isTraced ? Counter.SettleWithTraces(row, upTo)
+        Row Folded(Row row) => table.Definition.HasLocalConstraints ? CounterWatermarks.Settle(row, upTo)
+            : isTraced ? Counter.SettleWithTraces(row, upTo)
             : IsBesideOriginals(group) ? Counter.Settle(row, upTo)
             : CounterWatermarks.Settle(row, upTo);
     }

@@ -36,6 +36,18 @@ internal sealed class QuarantineEntries(CommitGroup group)
         return null;
     }
 
+    /// <summary>The entries that wait for their time.</summary>
+    public IEnumerable<StoredQuarantine> Deferred()
+    {
+        foreach (var value in _changed.Values.OfType<byte[]>())
+            if (IsDeferred(value)) yield return QuarantineCodec.Read(value);
+        using var cursor = group.State.Store.Cursor(Family.Quarantine);
+        for (cursor.Seek([]); cursor.Valid && !HeldBlobCodec.IsPiece(cursor.Key); cursor.Next())
+            if (IsDeferred(cursor.Value) && !IsChanged(cursor.Key)) yield return QuarantineCodec.Read(cursor.Value);
+
+        static bool IsDeferred(ReadOnlySpan<byte> entry) => double.IsFinite(QuarantineCodec.ReadReleaseAt(entry));
+    }
+
     /// <param name="place">Tells entries of one transaction apart; null: the entry is the whole transaction.</param>
     public RecordKey KeyOf(Stamp stamp, RecordKey? place)
     {

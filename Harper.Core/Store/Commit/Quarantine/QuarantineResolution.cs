@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Journal;
-using Harper.Core.Messages;
 using Harper.Core.Membership;
+using Harper.Core.Messages;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -56,6 +57,9 @@ internal static class QuarantineResolution
         var (version, origin) = entry.Transaction.Stamp;
         if (version <= group.Positions.Through.GetValueOrDefault(origin) && version > group.Positions.Floor.GetValueOrDefault(origin))
             return new CommitResult.Applied(false);
+
+        // The source still defers a write of this node, which matters only if this node has lost writes (rule 16).
+        if (origin == group.State.Self && entry.ReleaseAt is not null && !PeerMarks.MissesOwn(group.Positions, origin)) return new CommitResult.Applied(false);
         Put(group, new StoredQuarantine(entry with { At = group.Now, Via = request.Via }, RemoteResolution.Unordered, isCopied),
             isCopied && entry.Transaction.Changes is [var row, ..] ? PlaceOf(row) : PlaceBesideOthers(group, entry.Transaction));
         return new CommitResult.Applied(true);
@@ -160,7 +164,8 @@ internal static class QuarantineResolution
         }
 
         group.State.Quarantine = group.State.Quarantine with { NextRelease = next };
-        if (double.IsPositiveInfinity(next)) group.Positions = group.Positions with { HeldBack = ImmutableDictionary<NodeName, double>.Empty };
+        if (double.IsPositiveInfinity(next)) group.Positions = group.Positions with { HeldBack = [], DeferredCopies = [] };
+        DeferredRows.OnReleased(group);
         return released;
     }
 
@@ -245,6 +250,7 @@ internal static class QuarantineResolution
     {
         if (place is null && stored.Entry.ReleaseAt is not null && FindDeferred(group, stored.Entry.Transaction.Stamp) is { } deferred)
             stored = Merged(deferred, stored);
+        if (stored is { Previous: double.NaN, Entry.ReleaseAt: not null }) group.Positions = group.Positions.WithDeferredCopy(stored.Entry.Transaction.Stamp);
         group.HasMessages |= stored.Entry.Transaction.Changes.Any(static change => change.Kind == ChangeKind.Message);
         var value = new ByteBuilder(1024);
         QuarantineCodec.Write(value, stored);

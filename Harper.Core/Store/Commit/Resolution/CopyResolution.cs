@@ -142,7 +142,7 @@ internal static class CopyResolution
 
     public static long MergeAll(
         CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool fromOriginal, CommitRequest.MergeRows? compared = null, bool isLate = false,
-        CopyCursor? copy = null)
+        CopyCursor? copy = null, bool findsSummed = true)
     {
         var (changed, changedUpTo) = (0L, 0.0);
         var newest = new Dictionary<NodeName, double>();
@@ -164,8 +164,11 @@ internal static class CopyResolution
             var copied = changes[i];
             if (!fromOriginal && !copied.Change.IsExpiryFixed) copied = copied with { Change = ExpiryMark.On(copied.Change, ExpiryMark.ByTable) };
 
+            // Only a put is judged together with the later changes of its row.
+            var ofRow = copied.Change.Kind == ChangeKind.Put ? RowHealing.OfOneRow(changes.AsSpan()[i..]) : changes.AsSpan(i, 1);
+
             // As in a stream, a decided version has the time of the majority. A declaration that waited would let its rows make another table.
-            var dueAt = DueTime(group, changes.AsSpan()[i..]);
+            var dueAt = DueTime(group, ofRow);
             if (dueAt > group.Now && !Agreement.AgreedOrigin.Is(copied.Stamp.Origin))
             {
                 QuarantineResolution.SetCopiedAside(group, copied, source, "its version is ahead of this node's clock", dueAt);
@@ -185,16 +188,18 @@ internal static class CopyResolution
                     var row = group.Find(table, copied.Change.Key);
                     if (UndecidedWrite.LeavesOut(group, row, stamp) || purged?.WouldResurrect(row, copied) == true) continue;
                     var before = row.Current;
+                    DroppedColumnValues.SaveCopied(group, row, copied);
+                    Conflicts.RepeatedKeys.OnCopied(group, row, ofRow, copy);
+                    Conflicts.UnsentWrites.BeforeMerge(group, row, ofRow, copy);
 
                     // A row of a copy may have begun in the chunk before.
                     if (row != merging.Row) (merging, summed) = ((row, copy is null ? before : row.Stored), null);
                     if (summed?.Contains(stamp) == true) continue;
                     if (before is not null && !fromOriginal && copied.Change.Kind == ChangeKind.Put)
                     {
-                        var ofRow = RowHealing.OfOneRow(changes.AsSpan()[i..]);
                         if (copy is not null) SettledSums.RemoveSummed(group, row, ofRow, copy);
                         if (copy is not null && SettledSums.Take(group, row, ofRow, copy, mayGoOn: i + ofRow.Length == changes.Length)) changed++;
-                        else summed = SettledSums.SummedHere(row, ofRow);
+                        else if (findsSummed) summed = SettledSums.SummedHere(row, ofRow);
                     }
 
                     var isChanged = fromOriginal
@@ -248,10 +253,10 @@ internal static class CopyResolution
     {
         var (first, aheadMs) = (changes[0], group.State.Settings.MaxClockAheadMs);
         var ofChange = first.Stamp.Version - aheadMs;
-        if (first.Change.Kind != ChangeKind.Put) return ofChange;
+        if (changes.Length == 1) return ofChange;
 
         var ofRow = ofChange;
-        foreach (ref readonly var copied in RowHealing.OfOneRow(changes)) ofRow = Math.Max(ofRow, copied.Stamp.Version - aheadMs);
+        foreach (ref readonly var copied in changes) ofRow = Math.Max(ofRow, copied.Stamp.Version - aheadMs);
         if (ofRow <= group.Now || group.State.Tables.GetValueOrDefault(first.Change.Table) is not { Definition.Declaration: not null } table) return ofChange;
         return group.Find(table, first.Change.Key).Current?.Base >= first.Stamp ? ofChange : ofRow;
     }
@@ -324,6 +329,7 @@ internal static class CopyResolution
         group.State.TakenSums = [];
         if (cursor.IsPartial) return OfAddedTables(group, request);
         CopySweep.End(group, request);
+        var before = group.Positions;
         foreach (var (origin, version) in cursor.Vector) group.State.Shares = group.State.Shares.Relayed(origin, version);
 
         // True when a peer reported lost changes of this node during the copy. Only a copy that begins after the report is sure to bring them.
@@ -352,7 +358,9 @@ internal static class CopyResolution
         // A copy without a start time also brings what an earlier one left out.
         group.Positions = positions with { Since = cursor.Since, Taken = PositionResolution.Restricted(positions.Taken, cursor.Source, cursor.Filter) };
         if (isOriginal) OriginalCopies.PassTo(group, cursor.Source, cursor.StartPosition);
-        group.Positions = ReplicaTransitions.OnCopyEnd(group.Positions, cursor, group.State.Tables.Values.Select(table => table.Definition));
+        UpdateMissingRows(group, cursor, group.State.Tables.Values.Select(table => table.Definition));
+        group.Positions = SetBack.AwaitingOwnWrites(group.Positions, cursor, self);
+        group.Positions = SetBack.AfterCopyFromEdge(group.Positions, before, cursor);
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         Edges.HubFollowing.OnCopyEnd(group, request);
         return new CommitResult.Applied(true);
@@ -367,9 +375,16 @@ internal static class CopyResolution
         var positions = group.Positions with { Copy = null, Taken = PositionResolution.Restricted(group.Positions.Taken, cursor.Source, cursor.Filter) };
         foreach (var (origin, version) in cursor.Vector) positions = Covering(group, positions, cursor, origin, version);
         group.Positions = positions with { Rest = CopyRemainders.OnCopyEnd(positions, group.State.Self, cursor.Source, request.Rest) };
-        group.Positions = ReplicaTransitions.OnCopyEnd(group.Positions, cursor, []);
+        UpdateMissingRows(group, cursor, []);
         Edges.HubFollowing.OnCopyEnd(group, request);
         return new CommitResult.Applied(true);
+    }
+
+    private static void UpdateMissingRows(CommitGroup group, CopyCursor cursor, IEnumerable<Schema.TableDefinition> tables)
+    {
+        var lacked = group.Positions.Missing;
+        group.Positions = ReplicaTransitions.OnCopyEnd(group.Positions, cursor, tables);
+        DeferredRows.KeepIncomplete(group, lacked);
     }
 
     private static ReplicationPositions Covering(CommitGroup group, ReplicationPositions positions, CopyCursor cursor, NodeName origin, double version) =>

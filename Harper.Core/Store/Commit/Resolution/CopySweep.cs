@@ -110,8 +110,8 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
         if (group.Find(table, new RecordKey(key.Span.ToArray())) is not { Current: { } current } row) return;
         if (Agreement.AgreedOrigin.Is(current.Latest.Origin)) return;
         var (known, changes) = (VectorOf(table.Name), RowChanges.Of(table.Name, row.Key, current));
-        var recreatedAt = copy.Purges?.RecreatedAt.GetValueOrDefault(table.Name) ?? 0;
-        var kept = changes.RemoveAll(each => each.Stamp.Version >= recreatedAt && each.Stamp.Version < before && Covers(known, each.Stamp));
+        var completeFrom = copy.Purges?.CompleteFrom(table.Name) ?? 0;
+        var kept = changes.RemoveAll(each => each.Stamp.Version >= completeFrom && each.Stamp.Version < before && Covers(known, each.Stamp));
         if (kept.Length == changes.Length) return;
         group.Replace(row, kept.Aggregate((Row?)null, (rest, each) => RowMerge.Apply(rest, each.Change, each.Stamp, table.Expiry).Row));
         group.State.NoteUnlogged(table.Name);
@@ -157,13 +157,13 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
     private void RemoveBefore(IStoreCursor rows, TableState table, ReadOnlySpan<byte> end)
     {
         ImmutableDictionary<NodeName, double>? known = null;
-        var recreatedAt = copy.Purges?.RecreatedAt.GetValueOrDefault(table.Name) ?? 0;
+        var completeFrom = copy.Purges?.CompleteFrom(table.Name) ?? 0;
         for (; !IsFull && rows.Valid && rows.Key.SequenceCompareTo(end) < 0; rows.Next())
         {
             // The group holds every row that it is asked for, so rows that stay are judged without it.
             var stored = RowCodec.Read(rows.Value.ToArray(), table.Shapes);
             known ??= VectorOf(table.Name);
-            if (stored.Latest.Version < recreatedAt || !stored.Stamps.Any(stamp => Covers(known, stamp))) continue;
+            if (stored.Latest.Version < completeFrom || !stored.Stamps.Any(stamp => Covers(known, stamp))) continue;
             var row = group.Find(table, new RecordKey(rows.Key[StoreKeys.TablePrefix..].ToArray()));
             if (!WasDeleted(row.Current, known))
             {

@@ -18,6 +18,7 @@ internal static class GroupResolution
             CommitRequest.Draft => group.State.Settings.MaxWorkingBytes,
             _ => null,
         });
+        group.HasUncheckedChanges |= !Constraints.ViolationQueue.IsChecked(request);
         CommitResult result;
         try
         {
@@ -39,6 +40,7 @@ internal static class GroupResolution
 
         if (result is not CommitResult.Rejected && request.HubPosition is { } applied) Edges.HubFollowing.OnApplied(group, applied);
         if (result is not CommitResult.Rejected) RowJournal.Note(group, request);
+        if (result is not CommitResult.Rejected) DecodingGaps.Note(group, request);
         if (result is CommitResult.Rejected) group.Restore(savepoint);
         else group.Keep();
         chain?.Note(result);
@@ -62,7 +64,7 @@ internal static class GroupResolution
         CommitRequest.Draft draft => DraftResolution.Resolve(group, draft),
         CommitRequest.CopyChunk chunk => CopyResolution.Resolve(group, chunk),
         CopySweep.Batch batch => CopySweep.Resolve(group, batch),
-        CommitRequest.MergeRows rows => CopyResolution.Resolve(group, rows),
+        CommitRequest.MergeRows rows => CopyResolution.Resolve(group, DecodingGaps.WithoutRowsInFlight(group, rows)),
         CommitRequest.FilteredRows rows => Edges.EdgeResolution.Resolve(group, rows),
         CommitRequest.CopyComplete complete => CopyResolution.Resolve(group, complete),
         CommitRequest.Positions positions => PositionResolution.Resolve(group, positions),
@@ -76,6 +78,7 @@ internal static class GroupResolution
         CommitRequest.Held held => QuarantineResolution.Resolve(group, held),
         CommitRequest.ClearQuarantine clear => QuarantineResolution.Clear(group, clear),
         CommitRequest.ForgetConflicts forget => group.Conflicts.Forget(forget.Ids),
+        Constraints.ViolationStore.Update update => Constraints.ViolationStore.Apply(group, update),
         CommitRequest.Schema schema => SchemaResolution.Resolve(group, schema),
         CommitRequest.OwnWritesAhead ahead => PositionResolution.Raise(group, ahead),
         CommitRequest.OwnWritesBack => PositionResolution.TakeBack(group),
@@ -91,6 +94,7 @@ internal static class GroupResolution
         Routing.DoubtedRecords.Restored restored => Routing.DoubtedRecords.Resolve(group, restored),
         Routing.WithheldRecords.Revived revived => Routing.WithheldRecords.Resolve(group, revived),
         CommitRequest.StoreCursor cursor => HandOverResolution.Store(group, cursor),
+        StoredRanges.Save save => StoredRanges.Resolve(group, save),
         CommitRequest.StoreDisguised disguised => ResidencyResolution.Store(group, disguised),
         CommitRequest.LookForFormerValues look => FormerValueWatch.Resolve(group, look),
         CommitRequest.HearOfFormerValues heard => FormerValueWatch.Resolve(group, heard),

@@ -56,14 +56,16 @@ internal static class LocalResolution
                 table.KeyMarks.Note(write.Key);
             }
 
-            var existsElsewhere = false;
+            // A transaction with DDL has locked and checked such rows on its own node, which may be ahead of the leader.
+            var isOfOtherReplica = draft is not null && table.Definition.HasLocalConstraints && write.Mode != WriteMode.Insert;
+            var existsElsewhere = isOfOtherReplica;
             if (incomplete is not null && changes.Of(row) is null or { Kind: ChangeKind.Patch }
                 && incomplete.Admit(done.Count, row, exists, out existsElsewhere) is { } undetermined)
                 return undetermined;
             var isHidden = false;
             var forbidden = ruled?.RefuseBefore(write, row, out isHidden);
             if (forbidden is not null && !isHidden) return forbidden;
-            if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition, isHidden) is { } unmet)
+            if (!isOfOtherReplica && write.Condition is { } condition && Unmet(group, table.Definition, row, condition, isHidden) is { } unmet)
                 return unmet.Reason == CommitRejection.RecordExists ? ConstrainedWrites.RefuseTaken(group, table.Definition, write) : unmet;
             if (forbidden is not null) return forbidden;
 
@@ -102,7 +104,9 @@ internal static class LocalResolution
             if (write.Mode == WriteMode.Upsert && chosen == ChangeKind.Put && table.Definition.NestedTypes is not null)
                 value = TableEncoder.Of(table.Definition).Defaults?.Fill(value) ?? value;
             var isOnPeer = existsElsewhere && request.ExistsOnPeer?[done.Count - 1] == true;
-            if (ConstrainedWrites.Concerns(table) && (constrained ??= new(group, changes)).Complete(write, row, isOnPeer, ref chosen, ref value) is { } unfit)
+            if (ConstrainedWrites.Concerns(table)
+                && (constrained ??= new(group, changes, request, isLeader: draft is not null) { Origin = stamp.Origin })
+                    .Complete(write, row, isOnPeer, ref chosen, ref value) is { } unfit)
                 return unfit;
             if (holders is { } wish && chosen != ChangeKind.Delete) value = table.Rules.WithWish(group, value, request.Holders!, wish);
             var change = table.Present(new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode)));
@@ -118,11 +122,12 @@ internal static class LocalResolution
             return new CommitResult.Written(default, done.MoveToImmutable(), []);
         }
 
-        if ((skipped ?? constrained?.Finish(request, draft?.Locks)) is { } broken) return broken;
+        if ((skipped ?? constrained?.Finish(request, draft)) is { } broken) return broken;
         if (draft is null && request.Name is { IsInDoubt: true } name && OvertakenRepeat.Refuse(group, changes, name.Began) is { } overtaken)
             return overtaken;
         var added = DynamicAttributes.Add(group, changes);
         changes.FixExpiry(stamp.Version);
+        if (draft is null) group.State.RunWriter.AddTotals(group, changes, stamp);
         routed?.NoteOwnRows(changes);
         if (draft is not null) changes.Evaluate(stamp);
         var logged = draft is null ? changes.ApplyAll(stamp, out _) : [];
@@ -169,11 +174,14 @@ internal static class LocalResolution
                 admitted = (table, write.Form);
             }
 
-            if (!isDraft && EarlyRows.RefuseWrite(group.Positions, table.Definition) is { } early) return early;
+            if (!isDraft && EventualGuard.Refuse(group, request, table.Definition) is { } early) return early;
             foreach (var guard in table.Guards)
                 if (guard.Admit(group, request, table.Definition, write, isDraft) is { } refused) return refused;
             if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })
                 return new(CommitRejection.InvalidValue, $"The names '{Placement.Attribute}' and '{Referral.Attribute}' are reserved: say with 'replicateTo' where a record shall lie");
+            if (write.ExpiresAt is not null && DecodingGaps.RefuseExpiry(group.State.Schema, table.Definition) is { } expiring) return expiring;
+            if (request.Holders is { IsEverywhere: false } && DecodingGaps.RefuseSharding(group.State.Schema, table.Definition) is { } published)
+                return new(CommitRejection.InvalidValue, published);
             if (table.Rules.Admit(group, request, table, write) is { } stale) return stale;
             bytes += write.Key.Length + write.Value.Values.Length;
         }

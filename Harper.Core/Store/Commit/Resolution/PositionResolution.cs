@@ -22,6 +22,7 @@ internal static class PositionResolution
         }
 
         if (request.Updates is [PositionUpdate.Restored]) RoutingResolution.Restored(group);
+        if (request.Updates.Any(static update => update is PositionUpdate.RowsLost)) StoredRanges.DiscardAll(group);
 
         // With asynchronous durability, a power cut could otherwise make the replica pass for a complete one.
         group.MustSync |= wasComplete && group.Positions.Missing is not null;
@@ -50,6 +51,7 @@ internal static class PositionResolution
             LeftOut = positions.LeftOut.Remove(peer),
             RowsOwed = positions.RowsOwed.Remove(peer),
             Hubs = positions.Hubs.Remove(peer),
+            OwnWritesAt = positions.OwnWritesAt.Remove(peer),
 
             // The source of the last copy is gone, and no other node can tell what its log had beyond the copied rows.
             Rest = positions.Rest?.Source == peer ? null : positions.Rest,
@@ -64,6 +66,8 @@ internal static class PositionResolution
     /// </summary>
     public static CommitResult Raise(CommitGroup group, CommitRequest.OwnWritesAhead request)
     {
+        if (group.Positions.SetBackAt is not null && request.At is { } holder)
+            group.Positions = group.Positions with { OwnWritesAt = group.Positions.OwnWritesAt.SetItem(holder, request.Seen) };
         var self = group.State.Self;
         var positions = group.Positions;
         var (through, floor) = (positions.Through.GetValueOrDefault(self), positions.Floor.GetValueOrDefault(self));
@@ -123,7 +127,7 @@ internal static class PositionResolution
     }
 
     /// <summary>Whether the log has a local write of this version, which is also its position (rule 11).</summary>
-    private static bool Wrote(CommitGroup group, double version)
+    public static bool Wrote(CommitGroup group, double version)
     {
         var (key, value) = (new ByteBuilder(16), new ByteBuilder(1024));
         StoreKeys.Log(key, version, 0);
@@ -199,10 +203,15 @@ internal static class PositionResolution
             PositionUpdate.BacklogFound => ReplicaTransitions.Mark(positions, MissingCause.Behind),
             PositionUpdate.BacklogApplied => ReplicaTransitions.OnCaughtUp(positions),
             PositionUpdate.RowsLost => ReplicaTransitions.Mark(positions, MissingCause.Repair),
-            PositionUpdate.AcceptRows(null) => ReplicaTransitions.Accept(positions, isByOperator: true),
-            PositionUpdate.AcceptRows(var seen) => seen == positions.Missing ? ReplicaTransitions.Accept(positions, isByOperator: false) : positions,
+            PositionUpdate.AcceptRows(null) => ReplicaTransitions.Accept(positions, isByOperator: true, group.Now),
+            PositionUpdate.AcceptRows(var seen) => seen == positions.Missing
+                ? ReplicaTransitions.Accept(positions, isByOperator: false, group.Now)
+                : positions,
             PositionUpdate.MarkHistory => positions with { HasHistory = true },
             _ => throw new ArgumentOutOfRangeException(nameof(update), update, "no such position update"),
         };
+
+        // Only an operator may have the replica serve without its deferred rows.
+        if (update is PositionUpdate.AcceptRows(not null)) DeferredRows.KeepIncomplete(group, positions.Missing);
     }
 }

@@ -59,12 +59,20 @@ internal static class RemoteResolution
     /// <param name="request">How the transaction came; null: out of the quarantine.</param>
     public static bool Apply(CommitGroup group, Transaction transaction, double previous, CommitRequest.Remote? request = null)
     {
+        var schema = group.State.Schema;
         if (transaction.Changes is [var first, ..] && first.Table == HiddenTables.Schema)
             SchemaFollowing.Precede(group, transaction.Changes, transaction.Stamp);
         var changes = Collect(group, transaction, request, out var guards);
         DynamicAttributes.Add(group, changes, transaction.Stamp);
+        for (var i = 0; i < changes.Count; i++)
+        {
+            if (changes.Row(i) is not { Table.Definition.HasLocalConstraints: true } row) continue;
+            DroppedColumnValues.Save(group, row.Table, changes[i], transaction.Stamp);
+            Conflicts.RepeatedKeys.OnStreamed(group, row, changes[i], transaction.Stamp);
+        }
+
         var inOrder = !double.IsNaN(previous);
-        var logged = changes.ApplyAll(transaction.Stamp, out var changed, inOrder);
+        var logged = changes.ApplyAll(transaction.Stamp, out var changed, inOrder, schema);
         foreach (var guard in changed ? guards : []) guard.OnMerged(group, changes, transaction.Stamp);
         if (changed && transaction.Stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(transaction.Stamp.Version);
         RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);

@@ -94,6 +94,7 @@ internal static class RepeatedChanges
             if (removed > Math.Max(needless, known.Aged)) settled = settled.SetItem(origin, known with { Aged = removed });
         }
 
+        if (group.State.Format >= Storage.Layout.MetaKeys.CounterFormat) group.Receipts.Increments.RemoveSettled(upTo);
         group.Positions = positions with { Settled = settled, SettledTo = settledTo };
     }
 

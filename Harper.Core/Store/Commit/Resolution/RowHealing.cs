@@ -59,7 +59,7 @@ internal static class RowHealing
         if (copied.Change.Kind == ChangeKind.Patch && IsBelowWatermarks(row, copied)) return true;
         if (copied.Change.Kind != ChangeKind.Patch || own is not { Alive: true } || own.Base != row.Current?.Base) return false;
         if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
-        if (group.State.TakenSums.Contains((row.Table.Id, row.Key))) return false;
+        if (group.State.TakenSums.Contains((row.Table.Id, row.Key)) || CounterRuns.AreIn(copied.Change.Value)) return false;
 
         // What edges may not write lies in the quarantine for long, so only this change counts here, and not whether anything lies there.
         return HasTaken(group, row, stamp, quarantined: 0) && !RepeatedChanges.IsSetAside(group, stamp) && !RepeatedChanges.IsSetAside(group, stamp, row)

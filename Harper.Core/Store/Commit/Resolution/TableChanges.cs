@@ -184,6 +184,7 @@ internal static class TableChanges
         group.RemoveRange(Family.Index, Routing.PassingIndex.PrefixOf(table.Id));
         if (state.Format >= MetaKeys.RoutedFormat) group.RemoveRange(Family.Index, Edges.GivenMarks.PrefixOf(table.Id));
         group.RemoveRange(Family.Index, KeptConflicts.PrefixOf(table.Id));
+        if (group.State.Format >= MetaKeys.CounterFormat) group.RemoveRange(Family.Index, Constraints.ViolationStore.PrefixOf(table.Id));
         if (table.HasSumDates) group.RemoveRange(Family.Index, SumDates.PrefixOf(table.Id));
         if (state.Format >= MetaKeys.MessageFormat) group.RemoveRange(Family.Index, KeptProperties.PrefixOf(table.Id));
         group.OnUndo(() =>

@@ -49,6 +49,10 @@ internal sealed class TransactionChanges
             var earlier = _changes[row.ChangeIndex];
             if (row.Table.Expiry.MovesToField(change)) earlier = earlier with { ExpiresAt = null };
             _changes[row.ChangeIndex] = ChangeFolding.Fold(earlier, change, _group.Shapes);
+
+            // Peers would take an insert over their row for a repeated key.
+            if (this[row.ChangeIndex].Operation == OriginatingOperation.Insert && row is { Current.Alive: true, Table.Definition.HasLocalConstraints: true })
+                _changes[row.ChangeIndex] = this[row.ChangeIndex] with { Operation = OriginatingOperation.Upsert };
             return;
         }
 
@@ -68,6 +72,8 @@ internal sealed class TransactionChanges
         _changes.Add(change);
         _rows.Add(null);
     }
+
+    public void SetValue(int index, in Values.EncodedRecord value) => _changes[index] = _changes[index] with { Value = value };
 
     /// <summary>Adds a message. It has no row, so it is never folded.</summary>
     public void AddMessage(in Change message)
@@ -109,10 +115,12 @@ internal sealed class TransactionChanges
     /// yet. The value is also kept for a third node that may have won a conflict against it (rule 38).
     /// </summary>
     /// <param name="inOrder">It came in the order of its origin, so it is no merged row of a copy.</param>
-    public ImmutableArray<LoggedChange> ApplyAll(Stamp stamp, out bool anyChanged, bool inOrder = false)
+    /// <param name="earlier">The schema before the transaction's own declarations.</param>
+    public ImmutableArray<LoggedChange> ApplyAll(Stamp stamp, out bool anyChanged, bool inOrder = false, Schema.DatabaseSchema? earlier = null)
     {
         var logged = ImmutableArray.CreateBuilder<LoggedChange>(_changes.Count);
         anyChanged = false;
+        var capture = RowImageCapture.For(_group, stamp, earlier);
 
         // The indexes differ if changes were left out, or if this is a piece of the transaction.
         var evaluated = Received?.Evaluated is { } kept && kept.Length == _changes.Count ? kept : null;
@@ -122,7 +130,8 @@ internal sealed class TransactionChanges
             var row = _rows[i];
             if (row is not null && !change.IsExpiryFixed) _changes[i] = row.Table.Expiry.Assume(change, stamp.Version);
             var was = row?.Current;
-            var before = Received is null ? null : was;
+            var before = Received is null || CounterRuns.IsPin(change) ? null : was;
+            if (before is not null) Conflicts.UnsentWrites.BeforeMerge(_group, row!, [new CopiedChange(change, stamp)], copy: null);
             var changed = row is not null && (_group.TryReuse(row, evaluated, i) || (inOrder && was is not null
                 ? row.Table.Rules.MergeInOrder(_group, row, row.Table.Present(change), stamp)
                 : _group.Apply(row, change, stamp)));
@@ -133,9 +142,10 @@ internal sealed class TransactionChanges
             anyChanged |= changed;
 
             // A reader of this log needs an outdated declaration for the rows that follow it (rule 54).
-            var isWhole = changed || row is null || row.Table.IsSchema || Shows(row.Current, stamp);
+            var isWhole = changed || row is null || row.Table.IsSchema || Shows(row.Current, stamp) || CounterRuns.Counts(row.Current, change.Value, stamp);
             logged.Add(isWhole ? new LoggedChange(change, false, HeldOf(_group, change)) : Superseded(change, stamp, isWanted));
             if (_group.Watched(change.Table) is { IsDefault: false } watched) logged[i] = logged[i] with { Note = NoteOf(watched, i, was, stamp) };
+            if (capture is not null && row is not null) logged[i] = logged[i] with { Images = capture.Of(row, was) };
             row?.Table.Rules.Log(_group, row, was, stamp, changed, logged);
         }
 
@@ -161,7 +171,10 @@ internal sealed class TransactionChanges
         if (_rows[index] is { } row)
         {
             var note = Edges.RowNote.Of(watched, before, row.Current, stamp);
-            return Received is null ? note.GivenUnder(_group.Positions.RowFilters, stamp.Origin, row.Table.Name) : note;
+            if (Received is not null) return note;
+            if (Edges.GivenMarks.AwaitsRemoval(_group, row, before)) return note with { Kind = note.Kind | Edges.RowNoteKind.Given };
+            if (Edges.GivenMarks.FollowsUnsentWrite(_group, row, before, stamp)) note = note with { Kind = note.Kind | Edges.RowNoteKind.FollowsUnsent };
+            return note.GivenUnder(_group.Positions.RowFilters, stamp.Origin, row.Table.Name);
         }
 
         if (this[index].Kind != ChangeKind.Message || !_group.State.Tables.TryGetValue(this[index].Table, out var table)) return null;

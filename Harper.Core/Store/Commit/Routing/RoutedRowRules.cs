@@ -50,6 +50,7 @@ internal sealed class RoutedRowRules : RowRules
         DoubtedRecords.OnMerged(group, row, merged.Row);
         HandOverResolution.OnApplied(group, row, merged.Row, stamp);
         group.Replace(row, merged.Row);
+        group.State.RunWriter.OnMerged(group, row, change, stamp, changed: true);
         return true;
     }
 

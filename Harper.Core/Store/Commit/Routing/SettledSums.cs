@@ -28,8 +28,14 @@ internal static class SettledSums
         var theirs = Merged(row, changes[first..(index + 1)]);
         var merged = CounterWatermarks.Merge(own, theirs, add => copy is not null && HasSummed(copy, theirs, add, table.Name));
         if (ReferenceEquals(merged, own)) return false;
+
+        // An increment that is ahead of the clock comes out of the quarantine with its patch (rule 8). Alone, it would revive a deleted SQL row.
+        merged = merged with { Adds = merged.Adds.RemoveAll(IsDeferred) };
         group.Replace(row, merged);
         return !Counter.Visible(merged).Values.Span.SequenceEqual(Counter.Visible(own).Values.Span);
+
+        bool IsDeferred(CounterAdd add) => !add.IsTrace && add.Stamp.Version - group.State.Settings.MaxClockAheadMs > group.Now
+            && !own.Adds.Any(known => !known.IsTrace && known.Name == add.Name && known.Stamp == add.Stamp);
     }
 
     /// <summary>Decides by the vectors, for counters without watermarks. Called before the changes of one row are merged. True: a value was replaced.</summary>
@@ -133,7 +139,7 @@ internal static class SettledSums
             if (merged is null || !CounterWatermarks.IsWatermark(copied))
                 merged = RowMerge.Apply(merged, change, stamp, row.Table.Expiry, keepsAdds: true).Row;
             else if (change.Value.Shape.Names is [var name])
-                merged = merged with { Adds = merged.Adds.Add(CounterWatermarks.Of(name, stamp)) };
+                merged = merged with { Adds = merged.Adds.Add(CounterWatermarks.Of(name, stamp, CounterWatermarks.TotalOf(copied))) };
         }
 
         return merged!;
@@ -145,7 +151,7 @@ internal static class SettledSums
     /// <summary>The vector alone is no proof, because that of a rolled-back source covers writes that it has lost.</summary>
     private static bool HasSummed(CopyCursor copy, Row theirs, CounterAdd add, TableName table) =>
         add.Stamp.Version <= copy.Purges?.PurgedTo.GetValueOrDefault(add.Stamp.Origin) && HasReceived(copy, add, table)
-        && !theirs.Adds.Contains(add) && IsNumber(RowOverlay.Find(theirs.Value, add.Name).Span);
+        && !theirs.Adds.Any(other => other == add || CounterRuns.AreSame(other, add)) && IsNumber(RowOverlay.Find(theirs.Value, add.Name).Span);
 
     private static List<string> Differing(Row own, Row theirs)
     {

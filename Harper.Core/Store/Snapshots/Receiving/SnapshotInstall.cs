@@ -4,6 +4,7 @@ using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
@@ -72,7 +73,8 @@ internal sealed class SnapshotInstall : IDisposable
         for (var hasMore = true; hasMore;) hasMore = Replay(now) > 0;
         CopyUnreferencedBlobs(now);
         Commit(now, new Edit(group => _schema.Merge(group, _live.ReadStoredTables())));
-        Commit(now, new Edit(group => _schema.KeepGeneratedKeys(group, state)), new Edit(TakePositions));
+        var keepRanges = new Edit(group => StoredRanges.CopyFrom(group, state.Store));
+        Commit(now, new Edit(group => _schema.KeepGeneratedKeys(group, state)), keepRanges, new Edit(TakePositions));
         return _live.TryReplaceStore(() => _folder.TryReplaceLiveStore(_store), _schema.Successors) ? InstallOutcome.Installed : InstallOutcome.Busy;
     }
 
@@ -105,7 +107,18 @@ internal sealed class SnapshotInstall : IDisposable
     {
         var isCovered = entry.Stamp.Version <= _manifest.Vector.GetValueOrDefault(entry.Stamp.Origin);
         if (isCovered && !_manifest.HasAllChanges) throw new SnapshotException("it may lack some of this node's changes");
+        if (!isCovered) RefuseReusedNames(entry);
         return new CommitRequest.Replay(entry, FrozenSet<TableName>.Empty) { AppliedUpToTable = isCovered ? _schema.LastReceivedTable : 0 };
+    }
+
+    /// <summary>Tables without a declaration are merged before the log, so they would take the place of an earlier declared table of their name.</summary>
+    private void RefuseReusedNames(LoggedTransaction entry)
+    {
+        foreach (var name in SchemaRow.TablesIn(entry.Changes.Select(logged => logged.Change)))
+        {
+            if (_mergedTables!.Any(own => own.Definition.Name == name && !own.Definition.IsOfSql))
+                throw new SnapshotException($"it is older than the reuse of the name '{name}'");
+        }
     }
 
     private void CopyBlob(string digest, double now)

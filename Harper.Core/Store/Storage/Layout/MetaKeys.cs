@@ -52,6 +52,8 @@ internal enum MetaKind : byte
 
     MissingRows = 90,
     MayHaveLostRows,
+    DecodingFloor = 100,
+    SequenceRanges = 110,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Records;
 
 namespace Harper.Core.Agreement;
 
@@ -21,6 +22,10 @@ internal static class AgreedOrigin
             if (version > latest && Is(origin)) latest = version;
         return latest;
     }
+
+    /// <summary>The stamp of that change, or the default.</summary>
+    public static Stamp LatestStampIn(ImmutableDictionary<NodeName, double> vector) =>
+        vector.Where(origin => Is(origin.Key)).Select(origin => new Stamp(origin.Value, origin.Key)).DefaultIfEmpty().Max();
 
     public static bool Is(NodeName origin) => origin.Value?.StartsWith(Prefix, StringComparison.Ordinal) == true;
 }

@@ -16,11 +16,17 @@ internal enum RowNoteKind : byte
     /// <summary>The row is made of this change alone.</summary>
     Whole = 2,
 
-    /// <summary>An edge made the change to a row of its own. The change is given even if the filter is another by then, so that it is not lost.</summary>
+    /// <summary>
+    /// An edge made the change to a row of its own, or to one that it has just given away. The change is given even if the filter is another by then,
+    /// so that it is not lost.
+    /// </summary>
     Given = 4,
 
     /// <summary>The row had a newer change already, so the tags do not say whose it was at this one.</summary>
     Superseded = 8,
+
+    /// <summary>The row has earlier writes of this edge, from before a hub made it match the sending filter. They are sent ahead of this change.</summary>
+    FollowsUnsent = 16,
 }
 
 /// <summary>

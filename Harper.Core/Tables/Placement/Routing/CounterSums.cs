@@ -15,6 +15,7 @@ internal static class CounterSums
     /// <param name="origin">Null: of every origin.</param>
     public static Row Fold(Row row, double upTo, NodeName? origin = null)
     {
+        if (CounterRuns.AreIn(row.Adds)) row = WithEndedRunsSummed(row, upTo, origin);
         if (!row.Adds.Any(add => !add.IsSum && IsDue(add))) return row;
         var adds = ImmutableArray.CreateBuilder<CounterAdd>();
         foreach (var run in row.Adds.Where(IsDue).OrderBy(add => add.Stamp).GroupBy(add => (add.Name, add.Stamp.Origin)))
@@ -31,7 +32,7 @@ internal static class CounterSums
         var isSame = adds.Count == row.Adds.Length && adds.Count(add => add.IsSum) == row.Adds.Count(add => add.IsSum);
         return isSame ? row : row with { Adds = adds.DrainToImmutable() };
 
-        bool IsDue(CounterAdd add) => !add.IsTrace && add.Stamp.Version <= upTo && (origin is null || add.Stamp.Origin == origin);
+        bool IsDue(CounterAdd add) => add is { IsTrace: false, Total: null } && add.Stamp.Version <= upTo && (origin is null || add.Stamp.Origin == origin);
     }
 
     /// <summary>Whether one form of a row has a sum that may count adds from before a change by which the other form has set the counter.</summary>
@@ -39,7 +40,7 @@ internal static class CounterSums
     {
         foreach (var add in summed.Adds)
         {
-            if (!add.IsSum || other.IsGoneHere) continue;
+            if (add is not ({ IsSum: true } or { Total: not null, IsTrace: false }) || other.IsGoneHere) continue;
             var set = new AttributeStamps(other, 1).Of(add.Name);
             if (add.Stamp > set && set > new AttributeStamps(summed, 1).Of(add.Name)) return true;
         }
@@ -55,4 +56,15 @@ internal static class CounterSums
         row.Adds.RemoveAll(add => PartialRow.IsElsewhere(RowOverlay.Find(row.Value, add.Name).Span)) is var adds && adds.Length < row.Adds.Length
             ? row with { Adds = adds }
             : row;
+
+    /// <summary>A run from before the table was sharded has ended with its period, or with the next increment of its origin.</summary>
+    private static Row WithEndedRunsSummed(Row row, double upTo, NodeName? origin)
+    {
+        var open = row.OpenAdds;
+        var ended = open.RemoveAll(add => add.Total is null || (origin is not null && add.Stamp.Origin != origin) || !HasEnded(add));
+        return ended.IsEmpty ? row : row with { Adds = open.RemoveRange(ended).AddRange(CounterRuns.Summed(ended)) };
+
+        bool HasEnded(CounterAdd add) => add.Total!.End <= upTo || open.Any(next => next.Name == add.Name && next.Stamp.Origin == add.Stamp.Origin
+            && next.Stamp > add.Stamp && next.Stamp.Version <= upTo && !CounterRuns.AreSame(add, next));
+    }
 }

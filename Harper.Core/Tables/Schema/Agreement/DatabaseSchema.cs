@@ -30,12 +30,21 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     /// <summary>The stages that hold write intents. Every read and write asks, so they are kept apart.</summary>
     public ImmutableList<TableDeclaration> IntentTables { get; private init; } = [];
 
+    /// <summary>The empty stages that stop the writers of eventually consistent tables during a rewrite (ADR 68).</summary>
+    public ImmutableList<TableDeclaration> Fences { get; private init; } = [];
+
+    /// <summary>New tables get local constraints, and advisory locks and notifications need no leader.</summary>
+    public bool IsActiveActive { get; private init; }
+
     public bool HasOnlineChanges => !Index.Find(SchemaIndex.By.OnlineChanges, "").IsEmpty;
 
     /// <inheritdoc cref="Declaration.ExtendedFeature"/>
     public bool HasExtendedFeatures => !Index.Find(SchemaIndex.By.Extended, "").IsEmpty;
 
     public IEnumerable<RoutineDeclaration> Routines => All<RoutineDeclaration>();
+
+    /// <summary>Every commit asks, so they are kept apart.</summary>
+    public ImmutableArray<PublicationDeclaration> Publications { get; private init; } = [];
 
     /// <summary>The stored schema to which a session has added its own declarations, or null if this is that schema.</summary>
     public DatabaseSchema? Stored { get; init; }
@@ -70,6 +79,15 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public ViewDeclaration? View(string name) => Declared.GetValueOrDefault($"view/{name}") as ViewDeclaration;
 
+    public PublicationDeclaration? Publication(string name) => Declared.GetValueOrDefault(PublicationDeclaration.Prefix + name) as PublicationDeclaration;
+
+    public bool Publishes(TableDeclaration? table)
+    {
+        foreach (var publication in Publications)
+            if (table is not null && publication.Includes(table, this)) return true;
+        return false;
+    }
+
     public RoutineDeclaration? Routine(string id) => Declared.GetValueOrDefault($"routine/{id}") as RoutineDeclaration;
 
     public IEnumerable<RoutineDeclaration> Overloads(string name) => Find<RoutineDeclaration>(SchemaIndex.By.RoutineName, name);
@@ -95,6 +113,10 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public DatabaseSchema Without(Declaration declaration) => Replace(declaration.RowKey, null);
 
+    /// <summary>The tables that a foreign key joins to this one, although their writes commit elsewhere.</summary>
+    public IEnumerable<TableDeclaration> RelatedOfOtherConsistency(TableDeclaration table) => table.ForeignKeys.Select(key => Table(key.Table))
+        .OfType<TableDeclaration>().Concat(ChildrenOf(table.Name)).Where(other => other.Placement != table.Placement);
+
     /// <summary>The only way in which declarations change, because <see cref="Index"/> must follow. Null removes one.</summary>
     public DatabaseSchema Replace(string key, Declaration? declaration) => this with
     {
@@ -102,6 +124,11 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
         Index = Index.Replace(key, Declared.GetValueOrDefault(key), declaration),
         IntentTables = IntentTables.RemoveAll(table => table.RowKey == key)
             .AddRange(declaration is TableDeclaration { Intents: not null } added ? [added] : []),
+        Fences = Fences.RemoveAll(table => table.RowKey == key).AddRange(declaration is TableDeclaration { IsFence: true } fence ? [fence] : []),
+        IsActiveActive = key == "database" ? declaration is DatabaseDeclaration { Placement.HasLocalConstraints: true } : IsActiveActive,
+        Publications = declaration is PublicationDeclaration publication
+            ? Publications.RemoveAll(one => one.RowKey == key).Add(publication)
+            : Publications.RemoveAll(one => one.RowKey == key),
         LastEdit = new Edit(key, LastEdit?.Count < MaxEdits ? LastEdit : null),
     };
 

@@ -16,6 +16,7 @@ namespace Harper.Core.Schema;
 [JsonDerivedType(typeof(ViewDeclaration), "view")]
 [JsonDerivedType(typeof(DatabaseDeclaration), "database")]
 [JsonDerivedType(typeof(RoutineDeclaration), "routine")]
+[JsonDerivedType(typeof(PublicationDeclaration), "publication")]
 internal abstract record Declaration(string Name)
 {
     private static readonly JsonSerializerOptions Stored = new()

@@ -21,8 +21,10 @@ internal static partial class DisplacedTables
         from table in catalog.Tables.Values
         let dropped = SavedFrom(table)
         where dropped is not null
-        select $"Table '{catalog.Database}.{dropped}' was dropped or truncated by a node that may not have received all its rows. "
-            + $"This node keeps them in '{catalog.Database}.{table.Name}': export what you need, and run drop_table for it on this node");
+        let columns = catalog.Find(new TableName(dropped)) is { HasLocalConstraints: true } ? " or one of its columns" : ""
+        select $"Table '{catalog.Database}.{dropped}'{columns} was dropped or truncated by a node that may not have received all its rows, "
+            + $"or was rewritten by such a node. This node keeps those rows in '{catalog.Database}.{table.Name}': "
+            + "export what you need, and run drop_table for it on this node");
 
     private static IEnumerable<string> OfDeclarations(DatabaseCatalog catalog) =>
         from table in catalog.Tables.Values

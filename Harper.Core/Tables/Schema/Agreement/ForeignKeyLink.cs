@@ -25,7 +25,8 @@ internal sealed record ForeignKeyLink(TableDeclaration Child, ForeignKeyDeclarat
     public static IEnumerable<ForeignKeyLink> Around(DatabaseSchema schema, IEnumerable<string> tables) =>
         tables.SelectMany(table => From(schema, table).Concat(ToMoved(schema, table))).DistinctBy(link => link.Name);
 
-    public bool IsEnforcedIn(DatabaseSchema committed) => HasStoredRows && From(committed, Child.Life.StoredIn!).Any(old =>
+    /// <summary>A merge may have violated a key between tables with local constraints.</summary>
+    public bool IsEnforcedIn(DatabaseSchema committed) => HasStoredRows && Child.Placement.IsByCluster && From(committed, Child.Life.StoredIn!).Any(old =>
         old.Signature == Signature && old.Child.Life.Identity == Child.Life.Identity && old.Parent.Life.Identity == Parent.Life.Identity);
 
     private static IEnumerable<ForeignKeyLink> ToMoved(DatabaseSchema schema, string name) =>

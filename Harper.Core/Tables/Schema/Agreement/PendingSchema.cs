@@ -104,6 +104,9 @@ internal sealed class PendingSchema
         return new(this) { _rows = rows };
     }
 
+    /// <summary>The committed version of a declaration that the transaction has changed, or null.</summary>
+    public double? BaseVersionOf(string key) => _rows.GetValueOrDefault(key)?.Seen;
+
     /// <summary>Notes that a statement has validated the rows of a table. The earliest version of the transaction counts.</summary>
     /// <param name="version">Null: the result depends on uncommitted rows, so the leader must validate them again.</param>
     public PendingSchema HavingValidated(string table, double? version)
@@ -121,11 +124,12 @@ internal sealed class PendingSchema
         _read.ContainsKey(table) ? this : new(this) { _read = _read.Add(table, version) };
 
     /// <summary>Notes what this node has received of the tables that the transaction drops or truncates.</summary>
-    public PendingSchema HavingReceived(DatabaseSchema stored, ReplicationPositions positions)
+    /// <param name="seen">What the transaction has certainly read, if that is less. A rewrite has read everything.</param>
+    public PendingSchema HavingReceived(DatabaseSchema stored, ReplicationPositions positions, ReplicationPositions? seen = null)
     {
         var rows = _rows;
         foreach (var row in _rows.Values.Where(row => row.EndsEventualTable(stored)))
-            rows = rows.SetItem(row.Key, row with { Received = ReceivedVersions.Of(positions) });
+            rows = rows.SetItem(row.Key, row with { Received = ReceivedVersions.Of(_read.ContainsKey(row.Table!) ? positions : seen ?? positions) });
         return new(this) { _rows = rows };
     }
 

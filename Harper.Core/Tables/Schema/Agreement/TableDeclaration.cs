@@ -11,6 +11,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     /// <summary>The key of the rows where no single column is. It is no column, so SQL neither shows nor takes it.</summary>
     public const string HiddenKey = "__id__";
 
+    /// <summary>The name under which a table with local constraints shows its hidden key, since only that tells duplicates apart.</summary>
+    public const string RowId = "ctid";
+
     /// <summary>In the order of their numbers.</summary>
     public ImmutableArray<ColumnDeclaration> Columns { get; init; } = [];
 
@@ -36,6 +39,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     public RowSecurity? RowSecurity { get; init; }
 
+    /// <summary>REPLICA IDENTITY FULL: publications send the whole old row.</summary>
+    public bool? HasFullIdentity { get; init; }
+
     /// <summary>Set only for a materialized view, which is unpopulated after WITH NO DATA.</summary>
     public bool? IsPopulated { get; init; }
 
@@ -46,6 +52,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     public OnCommitAction? OnCommit { get; init; }
 
     public TableLife Life { get; init; } = TableLife.None;
+
+    /// <summary>Set if the table has local constraints, and a column was dropped.</summary>
+    public ColumnDrop? ColumnDrop { get; init; }
 
     /// <summary>The hidden table that gathers rows for <see cref="Declaration.Name"/>; null: this declares that table itself.</summary>
     public string? StagedAs { get; init; }
@@ -75,6 +84,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     internal bool IsMaterializedView => IsPopulated is not null;
 
     internal bool IsTemporary => OnCommit is not null;
+
+    internal bool IsFence => StagedAs is not null && HiddenTables.IsFence(StagedAs);
 
     internal bool HasGenerated => Columns.Any(column => column.Generated is not null);
 
@@ -157,6 +168,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     /// <summary>Lets a table with committed rows take its new name without a rewrite.</summary>
     public TableDeclaration RenamedInPlace() => this with { Life = Life with { IsRenamePending = true } };
 
+    /// <summary>The declaration of a stage for this table. Raft commits the rows of every stage.</summary>
+    public TableDeclaration AsStage(string name) => this with { StagedAs = name, Placement = TablePlacement.Agreed, ForeignKeys = [], IsExported = false };
+
     /// <summary>A node that has missed a rename and the truncation still inserts under a column's former name, and those rows count.</summary>
     public TableDeclaration Truncated()
     {
@@ -170,6 +184,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     public TableDeclaration Emptied()
     {
         var columns = string.Join('\0', Columns.Select(column => $"{column.Name}\0{column.Type.Spelling}").Append(Key));
+        // A write under local locks names no row version, so only its form can tell that a rewrite has converted the row.
+        if (Placement.HasLocalConstraints) columns += $"\0local {Columns.Sum(column => column.Conversions)}";
         return this with
         {
             Life = new TableLife(Name, Key, (int)StableHash.Of(columns) | 1),

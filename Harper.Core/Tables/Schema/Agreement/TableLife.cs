@@ -22,6 +22,15 @@ internal sealed record TableLife(string Table, string Key, int Form)
     /// <summary>The version of the decision that made the <see cref="Stage"/> this table.</summary>
     public double SwappedAt { get; init; }
 
+    /// <summary>Set in a published table if it began with the converted rows of its last life, and no other changes (ADR 70).</summary>
+    public bool? IsRewrite { get; init; }
+
+    /// <summary>
+    /// The version at which it replaced a table whose writes cannot count for it. All nodes had stopped writing to that one (ADR 68). A truncation keeps
+    /// the value. Null unless one of the two tables has local constraints.
+    /// </summary>
+    public double? ReplacedAt { get; init; }
+
     /// <summary>The version that first declared its name. It differs between two clusters that each had such a table before they were joined.</summary>
     public double Line { get; init; }
 

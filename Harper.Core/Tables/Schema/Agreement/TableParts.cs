@@ -174,11 +174,24 @@ internal sealed record ForeignKeyDeclaration(string Name, ImmutableArray<string>
     public string? Comment { get; init; }
 }
 
+/// <summary>The node that has dropped a column, and the position of its log when that transaction began.</summary>
+/// <param name="Received">The text of its version vector at that time.</param>
+internal sealed record ColumnDrop(string Node, double Position, string Received);
+
 /// <summary>Who decides the writes to a table, and where its rows lie.</summary>
 /// <param name="Residency">The rule of a spread table, as JSON.</param>
 internal sealed record TablePlacement(bool IsByCluster, string? Residency = null)
 {
     public static readonly TablePlacement Agreed = new(true), Ordinary = new(false);
 
+    /// <summary>The option <c>constraints = local</c>. A database keeps it while its other options leave it without effect.</summary>
+    public bool? LocalConstraints { get; init; }
+
     internal bool HasAllRowsOnEachNode => Residency is null;
+
+    /// <summary>The node that accepts a write grants its locks and checks its constraints (ADR 68).</summary>
+    internal bool HasLocalConstraints => LocalConstraints == true && !IsByCluster && Residency is null;
+
+    /// <summary>Whether unique keys and foreign keys are enforced.</summary>
+    internal bool HasConstraints => IsByCluster || HasLocalConstraints;
 }

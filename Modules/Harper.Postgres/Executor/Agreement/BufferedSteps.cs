@@ -73,7 +73,7 @@ internal sealed class BufferedSteps(PgSession session, PgPrepared prepared, Canc
             var context = Transaction.ContextOf(host);
             context.Sequences = sequences;
             var table = TableOf(target, DefinitionOf(target.Database, target.Definition.Name, host), context);
-            using var reads = table.Definition.IsAgreed ? new WriteDependencies(target.Database, context, isDeclared: true) : null;
+            using var reads = table.Definition.HasLocks ? new WriteDependencies(target.Database, context, isDeclared: true) : null;
             var writer = new RowWriter(Session, target, table, new PgConstraints(target.Database, context, sequences, reads)) { RereadsRows = true };
             Attempt<T> attempt;
             try
@@ -111,7 +111,7 @@ internal sealed class BufferedSteps(PgSession session, PgPrepared prepared, Canc
     public async Task LockAsync(TableOperation operation, RowList rows, WriteDependencies reads, SqlHost host)
     {
         var (database, table) = (operation.Target.Database, operation.Target.Definition);
-        if (!table.IsAgreed || rows.Count == 0) return;
+        if (!table.HasLocks || rows.Count == 0) return;
         var mode = operation.Kind == TriggerEvents.Delete ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate;
         var purpose = operation.IsAction ? LockPurpose.Action : LockPurpose.Change;
         var keys = rows.ReadAll().Select(row => operation.Target.KeyOf(row.Old!.Value));

@@ -9,7 +9,7 @@ internal enum LockStrategy
     /// <summary>The same for a write in several steps, each of which locks its own rows.</summary>
     Stepwise,
 
-    /// <summary>Runs on the local replica, and then asks for all of that in one request. From then on it is <see cref="TablesFirst"/>.</summary>
+    /// <summary>An offer of <see cref="TablesFirst"/> that may run on the local replica first, and then ask for all of that in one request.</summary>
     Deferred,
 
     /// <summary>An UPDATE or a DELETE finds its one row on the local replica, locks it, and rereads it only if it has changed.</summary>

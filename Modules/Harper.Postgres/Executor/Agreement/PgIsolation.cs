@@ -47,7 +47,7 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
     public void Admit(PgTable table)
     {
         if (table.IsTemporary) return;
-        if (IsSerializable && !table.Definition.IsAgreed) throw LockLowering.NotAgreed(table, "A serializable transaction");
+        if (IsSerializable && !table.Definition.HasLocks) throw LockLowering.NotAgreed(table, "A serializable transaction");
         if (!table.Definition.Allows(TableFeature.Snapshot))
             throw PgError.NotServed($"REPEATABLE READ of the sharded table \"{table.Name}\"", "its rows are on several nodes, so use READ COMMITTED");
         if (!table.Definition.IsPending && parts.Data.Databases.Find(table.Database) is { } database
@@ -70,6 +70,16 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
         session.Snapshot = Snapshot.Share();
         if (changes.RewriteSources.FirstOrDefault(table => session.HasChanged(database, new TableName(table))) is { } changed)
             throw PgError.Of("40001", $"could not serialize access due to a concurrent update of the rewritten table \"{changed}\"");
+    }
+
+    /// <summary>A rewrite takes in the buffered writes without the conditions that the commit would check, so they are checked before it.</summary>
+    public void RefuseOutdatedWrites(DatabaseName database, TableName table, PendingRows pending)
+    {
+        var keys = pending.Of(database, table).Forms.Select(form => form.Key).Distinct().ToList();
+        if (keys is []) return;
+        using var session = parts.Data.Open(new Caller(null, SuperUser: false));
+        session.Snapshot = Snapshot.Share();
+        if (session.HasChanged(database, table, keys)) throw ConcurrentUpdate();
     }
 
     /// <summary>The transaction depends on all rows in these spans, also on those that are not there.</summary>

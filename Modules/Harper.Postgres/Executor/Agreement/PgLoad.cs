@@ -23,15 +23,16 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, PgTable des
     private const int BytesOfWrite = 100, BytesOfValue = 8;
 
     private Target? _target;
+    private double? _fencedAt;
 
     /// <summary>
     /// It needs the right to lock the table. Neither a rule by row nor a foreign key that is NOT VALID could be judged for the new rows alone.
     /// </summary>
     public static bool IsPossible(PgTable table, PgSession session) =>
-        table.Definition is { IsAgreed: true, Declaration: { } declared } && declared.ForeignKeys.All(key => key.IsValid)
+        table.Definition is { HasLocks: true, Declaration: { } declared } && declared.ForeignKeys.All(key => key.IsValid && table.Definition.IsAgreed)
         && PgTableLocking.MayStopWriters(table, session) && session.Transaction.Pending.Intents is null
         && session.Transaction is { HasUnfinishedWrite: false, HasUncheckedCallerWrites: false }
-        && MayStage(table, session) && !session.Transaction.Large.IsAvailable(table.Database, session.Caller);
+        && MayStage(table, session) && !(table.Definition.IsAgreed && session.Transaction.Large.IsAvailable(table.Database, session.Caller));
 
     /// <summary>Whether so many rows more would not fit the commit of a transaction.</summary>
     /// <param name="bytes">Of their values.</param>
@@ -50,6 +51,7 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, PgTable des
         Transaction.Pending.AdmitDefinition(database);
         await Transaction.Locks.TryTakeAsync(database, [WantedLock.OfTable(database, name, LockMode.AccessExclusive)], LockWait.Wait, Cancellation)
             .ConfigureAwait(false);
+        _fencedAt = await Transaction.Fences.CreateAsync(database, name.Value, Session.Caller, Cancellation).ConfigureAwait(false);
         var current = Transaction.NeedsSnapshot ? await Transaction.Locks.TryCatchUpAllAsync(Cancellation).ConfigureAwait(false) : null;
         Transaction.NoteQuery(current);
         using var host = WholeTable.OpenHost(Session, Prepared.Statement, Cancellation);
@@ -62,6 +64,7 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, PgTable des
         var schema = catalog.SchemaOf(database.Value);
         Transaction.Define(ReplicaRole.NoteWrite(Session, Transaction.Settings, Transaction.Pending, table, schema, isLoad: true));
         var declared = table.Definition.Declaration!;
+        Transaction.Replication.RefuseMergedRows(database, declared, Transaction.Pending);
         Transaction.Isolation?.LockedReads?.AddWithRelated(database, declared, schema);
         var columns = new ColumnMapping(declared, declared);
         _target = new Target(database, schema, declared, Transaction.BeginStage(database, declared, Session.Caller));
@@ -100,7 +103,7 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, PgTable des
         var (database, schema, before, stage) = _target!;
         var after = await Transaction.DescribedAsync(Session.Caller, new ValueTask<TableDeclaration>(stage.FinishAsync())).ConfigureAwait(false);
         var changes = (Transaction.Pending.Schema?.Changes ?? PendingSchema.None).With(schema, schema.With(after));
-        if (before.Life.Began != 0) changes = changes.HavingRead(before.Life.Table, stage.ReadAt);
+        if (before.Life.Began != 0) changes = changes.HavingRead(before.Life.Table, _fencedAt ?? stage.ReadAt);
         Transaction.Define(Transaction.Pending.Under(database, changes, [new TableName(before.Name)]));
     }
 

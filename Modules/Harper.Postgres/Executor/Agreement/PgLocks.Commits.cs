@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Harper.Actors.Agreement;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Core.Agreement;
@@ -31,16 +32,17 @@ internal sealed partial class PgLocks
         Caller caller, IDatabaseHandle database, WriteList writes, LockRequest commit, CancellationToken cancellation)
     {
         RefuseLost();
-        if (!parts.Data.Writes.Agreed!.Concerns(database, writes))
+        var holder = _node.Concerns(database, writes) ? Local : OfLeader;
+        if (holder == OfLeader && !parts.Data.Writes.Agreed!.Concerns(database, writes))
             return await CommitHereAsync(caller, database, writes, cancellation).ConfigureAwait(false);
         var time = parts.Sql.Time;
-        writes.Name = new WriteName($"sql/{SessionId:N}{++_commits:x}", time.GetUtcNow().ToUnixTimeMilliseconds(), IsInDoubt: false);
+        if (holder == OfLeader) writes.Name = new WriteName($"sql/{SessionId:N}{++_commits:x}", time.GetUtcNow().ToUnixTimeMilliseconds(), IsInDoubt: false);
         var (began, attempts) = (time.GetTimestamp(), 0);
         OperationError? firstDoubt = null;
         LockRefusal? refusal = null;
 
         // A renewal between two attempts would find the locks gone if the first one has committed.
-        await BeginTurnAsync(default).ConfigureAwait(false);
+        await holder.BeginTurnAsync(default).ConfigureAwait(false);
         try
         {
             while (true)
@@ -48,12 +50,14 @@ internal sealed partial class PgLocks
                 var sent = time.GetTimestamp();
                 try
                 {
-                    if (refusal is { } last) await RecoverAsync(last, database, writes, cancellation).ConfigureAwait(false);
+                    if (refusal is { } last) await RecoverAsync(holder, last, database, writes, cancellation).ConfigureAwait(false);
                     (refusal, sent) = (null, time.GetTimestamp());
-                    var request = writes.Locks = HasLost ? throw Lost() : Next(commit);
-                    var written = await parts.Data.CommitAsync(caller, database, writes, default, CancellationToken.None).ConfigureAwait(false);
-                    OnWritten(request, wasRetried: firstDoubt is not null);
-                    return written.Stamp;
+                    var request = writes.Locks = holder.HasLost ? throw Lost() : holder.Next(commit);
+                    var stamp = holder == OfLeader
+                        ? (await parts.Data.CommitAsync(caller, database, writes, default, CancellationToken.None).ConfigureAwait(false)).Stamp
+                        : await CommitHereAsync(caller, database, writes, cancellation).ConfigureAwait(false);
+                    holder.OnWritten(request, wasRetried: firstDoubt is not null);
+                    return stamp;
                 }
                 catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy && commit.IsOptimistic)
                 {
@@ -65,7 +69,7 @@ internal sealed partial class PgLocks
                     refusal = refused;
                 }
                 catch (OperationError error)
-                    when (error.LacksAgreement && (IsBuilding(sent) || (error.Case == WriteCase.Unknown && ++attempts < MostAttempts)))
+                    when (error.LacksAgreement && holder == OfLeader && (IsBuilding(sent) || (error.Case == WriteCase.Unknown && ++attempts < MostAttempts)))
                 {
                     if (error.Case != WriteCase.Unknown) continue;
                     firstDoubt ??= error;
@@ -81,11 +85,11 @@ internal sealed partial class PgLocks
         }
         finally
         {
-            EndTurn();
+            holder.EndTurn();
         }
 
         // An index may take longer to build than any answer is awaited, so the commit is repeated while the leader is at work.
-        bool IsBuilding(long sent) => writes[0].Table == HiddenTables.Schema && !IsCutOff
+        bool IsBuilding(long sent) => writes[0].Table == HiddenTables.Schema && !Cluster.IsCutOff
             && time.GetElapsedTime(sent) > ShortPatience && time.GetElapsedTime(began) < parts.Limits.LockWait;
     }
 
@@ -97,31 +101,31 @@ internal sealed partial class PgLocks
     }
 
     /// <summary>Gets the locks for whose lack the leader has refused a commit, or throws.</summary>
-    private async Task RecoverAsync(LockRefusal refusal, IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
+    private async Task RecoverAsync(LockHolder holder, LockRefusal refusal, IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
     {
         if (refusal != LockRefusal.Busy)
         {
-            var claim = refusal == LockRefusal.NewLeader ? await ReclaimAsync(default).ConfigureAwait(false) : Lose();
+            var claim = refusal == LockRefusal.NewLeader ? await holder.ReclaimAsync(default).ConfigureAwait(false) : holder.Lose();
             if (claim.Refusal is not null) throw Lost();
             return;
         }
 
-        EndTurn();
+        holder.EndTurn();
         try
         {
             var needed = WantedLock.ToCommit(database.Name, writes.ToRequest(null).Writes);
-            if (!await TakeAsync(database.Name, needed, cancellation).ConfigureAwait(false)) throw PgTransaction.Overtaken();
+            if (!await TakeAsync(holder, database.Name, needed, cancellation).ConfigureAwait(false)) throw PgTransaction.Overtaken();
         }
         finally
         {
-            await BeginTurnAsync(default).ConfigureAwait(false);
+            await holder.BeginTurnAsync(default).ConfigureAwait(false);
         }
     }
 
     /// <summary>The leader does not see writes to eventually consistent tables, so it confirms the locks just before.</summary>
     private async Task<Stamp> CommitHereAsync(Caller caller, IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
     {
-        if (HoldsAny) await AskAsync(Database, new LockRequest(LockStep.Take), cancellation).ConfigureAwait(false);
+        if (OfLeader.HoldsAny) await AskAsync(Database, new LockRequest(LockStep.Take), cancellation).ConfigureAwait(false);
         RefuseLost();
         using var deadline = new CancellationTokenSource(parts.Sql.Operations.Deadline, parts.Sql.Time);
         try

@@ -14,8 +14,7 @@ using Harper.Core.Sql.Postgres;
 namespace Harper.Actors.Postgres;
 
 /// <summary>The locks of one connection, with PostgreSQL's timeouts and errors, and the commits that depend on them (ADR 36).</summary>
-internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
-    : LockHolder(parts.Data.Writes.Agreed!.Locks, parts.Data.Writes.Agreed.Parts.NewId())
+internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction) : SessionLocks(parts.Data.Writes.Agreed!)
 {
     /// <summary>A statement that can do without the leader waits no longer for it.</summary>
     private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
@@ -28,19 +27,15 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
     /// <summary>The databases whose last attempt to catch up for a snapshot failed, although another database succeeded.</summary>
     private static readonly ConditionalWeakTable<IDatabaseHandle, object?> Lagging = [];
 
-    private readonly ClusterLocks _cluster = parts.Data.Writes.Agreed!.Locks;
+    private readonly LocalLocks _node = parts.Data.Writes.Agreed!.LocalLocks;
     private Action? _refuseLongWait;
     private RequiredLocks? _spare;
     private long _askedAt;
+    private bool _asksLeader, _isBlockedAtLeader;
 
-    /// <inheritdoc cref="ClusterLocks.AreInUse"/>
-    public bool AreInUse => _cluster.AreInUse;
+    public ClusterLocks Cluster { get; } = parts.Data.Writes.Agreed!.Locks;
 
-    /// <inheritdoc cref="ClusterLocks.IsCutOff"/>
-    public bool IsCutOff => _cluster.IsCutOff;
-
-    /// <inheritdoc cref="ClusterLocks.IsLeaderDistant"/>
-    public bool IsLeaderDistant => _cluster.IsLeaderDistant;
+    public bool IsActiveActive => parts.Data.Databases.Find(Database) is { Engine.Catalog.Schema.IsActiveActive: true };
 
     public ReadLeases Leases { get; } = parts.Data.Writes.Agreed!.Leases;
 
@@ -67,29 +62,57 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
         && await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing }, cancellation).ConfigureAwait(false) is not null;
 
     /// <summary>Leaves out what is held. A transaction with too many locks takes their tables instead.</summary>
-    public override ImmutableArray<WantedLock> Missing(ImmutableArray<WantedLock> wanted)
+    public override ImmutableArray<WantedLock> Missing(ImmutableArray<WantedLock> wanted) => WithinLimit(base.Missing(wanted));
+
+    private ImmutableArray<WantedLock> WithinLimit(ImmutableArray<WantedLock> missing)
     {
-        var (missing, room) = (base.Missing(wanted), PgLimits.Locks - CountOfTransaction);
+        var room = PgLimits.Locks - CountOfTransaction;
         return missing.Length <= room || missing.Count(one => one.Name.Kind != LockKind.WriteIntent) <= room ? missing
             : [.. missing.Select(one => one.Escalated()).Distinct()];
     }
 
     /// <summary>Takes locks, and catches up. Returns null if another transaction holds one, and the request does not wait.</summary>
-    public async ValueTask<LockGrant?> AskAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
+    public ValueTask<LockGrant?> AskAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
+    {
+        var (ofLeader, local) = Split(request.Wanted);
+        if (local.IsEmpty || ofLeader.IsEmpty) return AskAsync(local.IsEmpty ? OfLeader : Local, database, request, cancellation);
+        if (request.Wait == LockWait.Skip)
+            throw PgError.NotServed("SKIP LOCKED on both a strongly and an eventually consistent table", "name one of them with OF");
+        return AskBothAsync(database, request with { Wanted = ofLeader }, request with { Wanted = local }, cancellation);
+    }
+
+    /// <summary>Waits for locks in one of the two lock tables. Returns false if all were held already.</summary>
+    public async Task<bool> TakeAsync(LockHolder holder, DatabaseName database, IEnumerable<WantedLock> wanted, CancellationToken cancellation) =>
+        WithinLimit(holder.Missing([.. wanted])) is [_, ..] missing
+        && await AskAsync(holder, database, new LockRequest(LockStep.Take) { Wanted = missing }, cancellation).ConfigureAwait(false) is not null;
+
+    private async ValueTask<LockGrant?> AskBothAsync(DatabaseName database, LockRequest ofLeader, LockRequest local, CancellationToken cancellation)
+    {
+        var depth = Depth;
+        if (await AskAsync(OfLeader, database, ofLeader, cancellation).ConfigureAwait(false) is not { } grant) return null;
+        if (await AskAsync(Local, database, local, cancellation).ConfigureAwait(false) is not null) return grant;
+        ReleaseTo(depth);
+        return null;
+    }
+
+    private async ValueTask<LockGrant?> AskAsync(LockHolder holder, DatabaseName database, LockRequest request, CancellationToken cancellation)
     {
         while (true)
         {
             LockGrant grant;
-            (var depth, _askedAt) = (Depth, parts.Sql.Time.GetTimestamp());
+            (var depth, _askedAt, _asksLeader) = (Depth, parts.Sql.Time.GetTimestamp(), holder == OfLeader);
             try
             {
                 var taking = request.Wait == LockWait.Wait && transaction.Settings.Timeout("lock_timeout") is { } timeout
-                    ? TakeWithinAsync(database, request, timeout, cancellation)
-                    : TakeAsync(database, request, _refuseLongWait ??= RefuseLongWait, cancellation);
+                    ? TakeWithinAsync(holder, database, request, timeout, cancellation)
+                    : holder.TakeAsync(database, request, _refuseLongWait ??= RefuseLongWait, cancellation);
                 grant = await taking.ConfigureAwait(false);
             }
             finally
             {
+                NoteLocalBatch();
+                if (_isBlockedAtLeader) _node.Deadlocks.EndWait(SessionId);
+                _isBlockedAtLeader = false;
                 TimeWaited += parts.Sql.Time.GetElapsedTime(_askedAt);
             }
 
@@ -113,9 +136,14 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
     }
 
     /// <summary>Asks whether locks are free without taking them, and catches up if they are.</summary>
-    public async Task<bool> AreFreeAsync(DatabaseName database, List<WantedLock> wanted, CancellationToken cancellation) =>
-        await CatchUpAsync(database, new LockRequest(LockStep.Read) { Wanted = [.. wanted] }, cancellation).ConfigureAwait(false)
-        && transaction.IntentWaits.FindBlocker(database, wanted) is null;
+    public async Task<bool> AreFreeAsync(DatabaseName database, List<WantedLock> wanted, CancellationToken cancellation)
+    {
+        var (ofLeader, local) = Split([.. wanted]);
+        if (!local.IsEmpty && !_node.AreFree(local.AsSpan())) return false;
+        if (ofLeader.IsEmpty) return true;
+        return await CatchUpAsync(database, new LockRequest(LockStep.Read) { Wanted = ofLeader }, cancellation).ConfigureAwait(false)
+            && transaction.IntentWaits.FindBlocker(database, wanted) is null;
+    }
 
     /// <summary>Takes locks that a statement names. False: one is held by another, and the statement does not wait.</summary>
     public async Task<bool> TryTakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, LockWait wait, CancellationToken cancellation) =>
@@ -152,7 +180,7 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
 
     /// <summary>Returns when this node has all that was decided for a database before the call.</summary>
     public Task CatchUpAsync(DatabaseName database, CancellationToken cancellation) =>
-        _cluster.IsCurrentHere(database, isWork: true) ? Task.CompletedTask : CatchUpAsync(database, ReadIndexRequest, cancellation);
+        Cluster.IsCurrentHere(database, isWork: true) ? Task.CompletedTask : CatchUpAsync(database, ReadIndexRequest, cancellation);
 
     /// <returns>False if a lock that the question names is not free.</returns>
     private async Task<bool> CatchUpAsync(DatabaseName database, LockRequest question, CancellationToken cancellation)
@@ -160,28 +188,38 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
         LockGrant answer;
         try
         {
-            answer = await _cluster.AskAsync(database, question, cancellation).ConfigureAwait(false);
+            answer = await Cluster.AskAsync(database, question, cancellation).ConfigureAwait(false);
         }
         catch (OperationError error) when (error.Case == WriteCase.Unknown)
         {
             // A question changes nothing, so the next leader can be asked.
-            answer = await _cluster.AskAsync(database, question, cancellation).ConfigureAwait(false);
+            answer = await Cluster.AskAsync(database, question, cancellation).ConfigureAwait(false);
         }
 
-        await _cluster.WaitForAsync(database, answer.Index, cancellation).ConfigureAwait(false);
+        await Cluster.WaitForAsync(database, answer.Index, cancellation).ConfigureAwait(false);
         return answer.Refusal is null;
     }
 
     /// <summary>The same for a statement that must also work while this node is cut off.</summary>
-    /// <returns>False if this node may lack earlier commits.</returns>
-    public Task<bool> TryCatchUpAsync(DatabaseName database, CancellationToken cancellation) =>
-        TryCatchUpAsync(database, wantsCounters: false, cancellation);
-
     /// <param name="wantsCounters">The caller reads the counters of its sequences.</param>
-    public async Task<bool> TryCatchUpAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
+    /// <returns>False if this node may lack earlier commits.</returns>
+    public Task<bool> TryCatchUpAsync(DatabaseName database, CancellationToken cancellation, bool wantsCounters = false) =>
+        IsFullyLocal(database) && !(wantsCounters && parts.Data.Writes.IsAlone())
+            ? Task.FromResult(true) : TryAskLeaderAsync(database, wantsCounters, cancellation);
+
+    /// <summary>The same for a caller that needs only the catalog. DDL in an active-active database has waited for all connected nodes.</summary>
+    public Task<bool> TryFindNamesAsync(CancellationToken cancellation) =>
+        IsActiveActive ? Task.FromResult(IsFullyLocal(Database)) : TryAskLeaderAsync(cancellation);
+
+    /// <summary>Tries to catch up with the connection's database, even if that is active-active.</summary>
+    public Task<bool> TryAskLeaderAsync(CancellationToken cancellation) => TryAskLeaderAsync(Database, wantsCounters: false, cancellation);
+
+    private bool IsFullyLocal(DatabaseName database) => parts.Data.Databases.Find(database) is { Engine.Catalog.IsFullyLocal: true };
+
+    private async Task<bool> TryAskLeaderAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
     {
-        if (!AreInUse || (!wantsCounters && _cluster.IsCurrentHere(database, isWork: true))) return true;
-        if (IsCutOff) return false;
+        if (!Cluster.AreInUse || (!wantsCounters && Cluster.IsCurrentHere(database, isWork: true))) return true;
+        if (Cluster.IsCutOff) return false;
         using var patience = new LinkedDeadline(ShortPatience, parts.Sql.Time, cancellation);
         var question = new LockRequest(LockStep.Read) { WantsCounters = wantsCounters };
         Task catchingUp = CatchUpAsync(database, question, patience.Token);
@@ -198,8 +236,11 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
     public async Task<SnapshotBounds> TryCatchUpAllAsync(CancellationToken cancellation)
     {
         var bounds = new SnapshotBounds(PgIsolation.IsSerializableIn(transaction.Settings) ? parts.Data.Databases.All : []);
+        if (transaction.Settings.ReadsLocally && IsActiveActive) return bounds;
         var own = TryBecomeCurrentAsync(Database, cancellation);
-        var others = parts.Data.Databases.All.Where(one => one.Name != Database && !one.Name.IsSystem && one.Engine.Catalog.HasAgreedTables)
+        // An active-active application must not wait for the databases of other applications.
+        var others = (IsFullyLocal(Database) ? [] : parts.Data.Databases.All)
+            .Where(one => one.Name != Database && !one.Name.IsSystem && one.Engine.Catalog.HasAgreedTables)
             .Select(one => (one.Name, HasLagged: Lagging.TryGetValue(one, out _), Attempt: TryOtherAsync(one))).ToList();
         if (await own.ConfigureAwait(false)) bounds.Current.Add(Database);
         foreach (var (name, hasLagged, attempt) in others)
@@ -222,7 +263,7 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
     }
 
     /// <summary>Whether the session's reads of a table must see all earlier commits.</summary>
-    public bool IsLinearizable(PgTable table) => table.Definition.IsAgreed && !transaction.Settings.ReadsLocally
+    public bool IsLinearizable(PgTable table) => table.Definition.IsAgreed && !transaction.Settings.ReadsLocally && !IsFullyLocal(table.Database)
         && (table.Definition.Declaration is not null || Leases.IsLeased(table.Database, table.Definition.Name));
 
     /// <summary>Describes a statement, and again after catching up if a name is missing, since another node may just have made it.</summary>
@@ -232,9 +273,9 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
         {
             return await describe().ConfigureAwait(false);
         }
-        catch (OperationError error) when (MayLackName(error) && AreInUse)
+        catch (OperationError error) when (MayLackName(error) && Cluster.AreInUse)
         {
-            await TryCatchUpAsync(Database, default).ConfigureAwait(false);
+            await (ReplicaErrors.IsIn(error.Message) ? TryAskLeaderAsync(default) : TryFindNamesAsync(default)).ConfigureAwait(false);
             return await describe().ConfigureAwait(false);
         }
 
@@ -268,19 +309,29 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction)
     private void RefuseLongWait()
     {
         if (parts.Sql.Time.GetElapsedTime(_askedAt) > parts.Limits.LockWait) throw LockTimeout();
+        if (_asksLeader && HoldsLocal)
+        {
+            _isBlockedAtLeader = true;
+            _node.Deadlocks.NoteWait(SessionId, _askedAt);
+        }
+        else if (!_asksLeader && OfLeader.HoldsAny && _node.Deadlocks.MayInvolve(SessionId, _askedAt))
+        {
+            throw PgError.Of("40P01", "probable deadlock between the locks of this node and those of the leader: retry the transaction");
+        }
     }
 
     /// <summary>The way to the leader is no wait for a lock, so the time runs from its first answer: that the lock is held, or that credits are open.</summary>
-    private async ValueTask<LockGrant> TakeWithinAsync(DatabaseName database, LockRequest request, TimeSpan timeout, CancellationToken cancellation)
+    private async ValueTask<LockGrant> TakeWithinAsync(
+        LockHolder holder, DatabaseName database, LockRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
         using var patience = new LinkedDeadline(Timeout.InfiniteTimeSpan, parts.Sql.Time, cancellation);
         var isWaiting = false;
         try
         {
-            var first = await TakeAsync(database, request with { Wait = LockWait.Refuse }, BeginWait, patience.Token).ConfigureAwait(false);
+            var first = await holder.TakeAsync(database, request with { Wait = LockWait.Refuse }, BeginWait, patience.Token).ConfigureAwait(false);
             if (first.Refusal != LockRefusal.Busy) return first;
             BeginWait();
-            return await TakeAsync(database, request, null, patience.Token).ConfigureAwait(false);
+            return await holder.TakeAsync(database, request, null, patience.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -16,7 +16,7 @@ internal sealed partial class PgStatementLocks
     {
         var (table, columns) = (plan.Table, plan.Change!.Columns);
         var found = await query.FindAsync().ConfigureAwait(false);
-        if (found is not { StoredKey: { } key } || !IsByKey || IsOptimistic || statement.UsesSequences
+        if (found is not { StoredKey: { } key } || !IsByKey || IsOptimistic || _statement.UsesSequences
             || _transaction is not { Isolation: null, Pending.Schema: null } || columns.Exists(column => column.Attribute.IsPrimaryKey))
             return found;
         var required = _locks.Rent(table.Database);
@@ -44,10 +44,11 @@ internal sealed partial class PgStatementLocks
     }
 
     /// <summary>Locks the row of a SELECT together with its table.</summary>
-    private async ValueTask<object?[]?> LockByKeyAsync(PointLookup lookup, PointRow? found, WantedLock row)
+    private async ValueTask<object?[]?> LockByKeyAsync(PgTable table, PointLookup lookup, PointRow? found, WantedLock row)
     {
-        var (database, relations, schema) = TakeDeferred();
-        var (table, depth) = ((PgTable)relations[0]!, _locks.Depth);
+        var (database, schema) = _deferred!.Value;
+        _deferred = null;
+        var depth = _locks.Depth;
         if (!await _locks.TakeAsync(database, TableLocksOf([table]).Append(row), cancellation).ConfigureAwait(false))
             await _locks.CatchUpAsync(database, cancellation).ConfigureAwait(false);
         Host.RenewDeadline();
@@ -61,7 +62,7 @@ internal sealed partial class PgStatementLocks
         if (reads.AreDeleted([new RequiredLock(row, table.Definition, LockPurpose.Change)]))
         {
             _locks.ReleaseTo(depth);
-            await LockTablesAsync(relations).ConfigureAwait(false);
+            await LockTablesAsync().ConfigureAwait(false);
         }
 
         throw new RestartException(RestartReason.RowChanged);

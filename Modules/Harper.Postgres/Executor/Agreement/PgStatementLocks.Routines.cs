@@ -9,7 +9,7 @@ internal sealed partial class PgStatementLocks
     private bool _mayBeStale;
 
     /// <summary>Must be set for a write that calls a routine through a view or a default.</summary>
-    public bool CallsRoutines { get => field || statement.CallsRoutines; init; }
+    public bool CallsRoutines { get => field || _statement.CallsRoutines; init; }
 
     /// <summary>The database for which the statement needs no further read index.</summary>
     public DatabaseName? CaughtUp { get; set; }
@@ -29,8 +29,8 @@ internal sealed partial class PgStatementLocks
     private async Task CatchUpForRoutinesAsync()
     {
         var (database, settings) = (OwnDatabase, _transaction.Settings);
-        if (CaughtUp == database || !_locks.AreInUse || settings.ReadsOneMoment || settings.ReadsLocally || MayBeStale) return;
-        if (!_locks.Leases.CoverAll(database)) await TryCatchUpAsync().ConfigureAwait(false);
+        if (CaughtUp == database || !_locks.Cluster.AreInUse || settings.ReadsOneMoment || settings.ReadsLocally || MayBeStale) return;
+        if (!_locks.Leases.CoverAll(database)) await TryCatchUpAsync(mayCallRoutines: true).ConfigureAwait(false);
         if (!_mayBeStale) CaughtUp = database;
     }
 

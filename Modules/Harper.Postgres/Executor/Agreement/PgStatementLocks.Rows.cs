@@ -46,8 +46,9 @@ internal sealed partial class PgStatementLocks
             throw new RestartException(RestartReason.RowChanged);
         }
 
-        return session.Parts.Sql.Time.GetElapsedTime(began) < LongWait ? rows.Select(row => row.Values)
-            : throw new RestartException(RestartReason.LongWait);
+        if (session.Parts.Sql.Time.GetElapsedTime(began) >= LongWait) throw new RestartException(RestartReason.LongWait);
+        if (_transaction.Isolation is null) NoteLocked(locking, rows, reads);
+        return rows.Select(row => row.Values);
 
         // A row that has changed during the statement was locked during it, so SKIP LOCKED may pass it. After a restart, the workers of a
         // busy queue would only meet the next such row.
@@ -80,10 +81,28 @@ internal sealed partial class PgStatementLocks
     public async ValueTask<object?[]?> LockAsync(RowLocking locking, PointLookup lookup)
     {
         if (await lookup.FindAsync().ConfigureAwait(false) is not { } found) return null;
-        if (_deferred is { Relations: [PgTable table] } && NarrowStatements.LocksByKey(statement, table)
+        if (IsDeferred && _named!.All is [PgTable table] && NarrowStatements.LocksByKey(_statement, table)
             && locking is { Wait: LockWait.Wait, Tables: [var only] } && found.StoredKey is { } key)
-            return await LockByKeyAsync(lookup, found, WantedLock.OfRow(table.Database, table.Definition.Name, key, only.Mode)).ConfigureAwait(false);
+            return await LockByKeyAsync(table, lookup, found, WantedLock.OfRow(table.Database, table.Definition.Name, key, only.Mode)).ConfigureAwait(false);
         return (await LockAsync(locking, [lookup.Project(found)], most: 1).ConfigureAwait(false)).FirstOrDefault();
+    }
+
+    /// <summary>FOR KEY SHARE is left out, because it lets other transactions update the row.</summary>
+    private void NoteLocked(RowLocking locking, List<LockableRow> rows, WriteDependencies reads)
+    {
+        for (var place = 0; place < locking.Tables.Count; place++)
+        {
+            var (table, mode) = locking.Tables[place];
+            if (!table.Definition.HasLocalConstraints || table.IsTemporary || mode == LockMode.ForKeyShare) continue;
+            var locked = _transaction.LockedRows;
+            foreach (var row in rows)
+            {
+                var key = row.Locks[place].Key;
+                if (reads.Snapshot.Committed(table.Definition, key) is { } stored) locked = locked.With(table, key, stored);
+            }
+
+            _transaction.LockedRows = locked;
+        }
     }
 
     private bool HasChangedRows(IEnumerable<WantedLock> locks) => locks.Where(one => one.Name.Kind == LockKind.Row).GroupBy(one => one.Name.OfItsTable)

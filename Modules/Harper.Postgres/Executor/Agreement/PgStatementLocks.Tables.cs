@@ -14,9 +14,9 @@ internal sealed partial class PgStatementLocks
     /// <summary>What the statement names. A cached statement knows that without a catalog.</summary>
     private StatementRelations Relations()
     {
-        if (Prepared is not null && session.Parts.Statements.Find(Prepared, session, _transaction.Settings)?.Relations is { } known) return known;
-        using var host = session.HostOf(statement, cancellation);
-        return new StatementRelations(statement, _transaction.ContextOf(host).Catalog);
+        if (session.Parts.Statements.Find(prepared, session, _transaction.Settings)?.Relations is { } known) return known;
+        using var host = session.HostOf(_statement, cancellation);
+        return new StatementRelations(_statement, _transaction.ContextOf(host).Catalog);
     }
 
     /// <summary>Null: the statement may read the whole table. After a schema change, its names may mean views that read other rows.</summary>
@@ -27,24 +27,25 @@ internal sealed partial class PgStatementLocks
     {
         var values = Values ?? Decoder();
         _spansVersion = session.Parts.Statements.SchemaVersion();
-        _spans = ReadSpanFinder.Find(statement, Relations(), Parameter);
+        _spans = ReadSpanFinder.Find(_statement, Relations(), Parameter);
 
         (object?, PgType) Parameter(int number) =>
-            number <= values.Length ? (values[number - 1], Prepared!.Types[number - 1]) : (null, PgType.Unknown);
+            number <= values.Length ? (values[number - 1], prepared.Types[number - 1]) : (null, PgType.Unknown);
     }
 
     private Task PrepareTablesAsync(LockStrategy offered)
     {
         var named = Relations();
         var relations = named.All;
-        if (relations is [PgTable only] && session.Caller.Rules is null && Prepared is not null
-            && NarrowStatements.ReadsOwnRow(statement, only, _transaction.Pending.Of(only), Prepared.Types, Decoder))
+        if (relations is [PgTable only] && session.Caller.Rules is null
+            && NarrowStatements.ReadsOwnRow(_statement, only, _transaction.Pending.Of(only), prepared.Types, Decoder))
             return Task.CompletedTask;
 
         _named = named;
+        foreach (var tables in named.LocalTables) _transaction.Replication.Note(tables.Key);
         if (named.IsStepwise) Strategy = LockStrategy.Stepwise;
-        if (Strategy == LockStrategy.Stepwise) return LockTablesAsync(relations);
-        if (Target is { } target && !_transaction.Settings.ReadsOneMoment && !CallsRoutines)
+        if (Strategy == LockStrategy.Stepwise) return LockTablesAsync();
+        if (Target is { } target && !_transaction.Settings.ReadsOneMoment && !CallsRoutines && !named.MixesLockTables)
         {
             _pessimistic = named.IsByKey ? LockStrategy.ByKey : OnlyInserts(target) ? LockStrategy.RowsOnly : LockStrategy.TablesFirst;
             if (!IsOptimistic) Strategy = _pessimistic;
@@ -54,34 +55,38 @@ internal sealed partial class PgStatementLocks
 
         if (_locks.Leases.AreInUse && IsCoveredByLeases(relations)) return Task.CompletedTask;
         if (named.OnlyReads is not { } database)
-            return offered == LockStrategy.Deferred && TryDefer(relations) ? Task.CompletedTask : LockTablesAsync(relations);
+            return offered == LockStrategy.Deferred && TryDefer(relations) ? Task.CompletedTask : LockTablesAsync();
         var isCurrent = _transaction.Isolation is not null || _transaction.Settings.ReadsLocally || database == CaughtUp;
         return isCurrent ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
     }
 
     /// <summary>A row-level security policy may follow relationships to other tables.</summary>
     private bool OnlyInserts(PgTable target) => session.Caller.Rules is null && _transaction.Pending.Schema is null && MayLock(target)
-        && (IsOptimistic ? NarrowStatements.OnlyUpserts(statement, target) : _named!.OnlyInserts);
+        && (IsOptimistic ? NarrowStatements.OnlyUpserts(_statement, target) : _named!.OnlyInserts);
 
-    private async Task LockTablesAsync(List<PgRelation?> relations)
+    private async Task LockTablesAsync()
     {
+        var relations = _named!.All;
         var (hasMoment, readsHere) = (_transaction.Isolation is not null, _transaction.Settings.ReadsLocally);
         var isStepwise = Strategy == LockStrategy.Stepwise;
+        foreach (var tables in _statement is PgStatement.Write || _statement.LocksRows ? _named.LocalTables : [])
+            await _locks.TakeAsync(tables.Key, TableLocksOf(tables), cancellation).ConfigureAwait(false);
         foreach (var tables in relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).GroupBy(table => table.Database))
         {
             var hasAsked = await _locks.TakeAsync(tables.Key, TableLocksOf(tables), cancellation).ConfigureAwait(false);
             if (hasMoment) continue;
             if (tables.Key == Target?.Database && Target.Definition.Declaration is null) await BecomeCurrentAsync().ConfigureAwait(false);
-            else if (!hasAsked && tables.Any(table => table == Target || isStepwise || statement.LocksRows || _locks.IsLinearizable(table)))
+            else if (!hasAsked && tables.Any(table => table == Target || isStepwise || _statement.LocksRows || _locks.IsLinearizable(table)))
                 await _locks.CatchUpAsync(tables.Key, cancellation).ConfigureAwait(false);
         }
 
         foreach (var database in readsHere ? [] : CountersReadBy(relations))
-            await _locks.TryCatchUpAsync(database, wantsCounters: true, cancellation).ConfigureAwait(false);
+            await _locks.TryCatchUpAsync(database, cancellation, wantsCounters: true).ConfigureAwait(false);
 
         // The catalog, a view, or a table that another node has just made.
         if (hasMoment || readsHere || relations.TrueForAll(relation => relation is PgTable)) return;
-        await TryCatchUpAsync().ConfigureAwait(false);
+        var callsRoutines = CallsRoutines || relations.Exists(one => one is PgView view && view.Declared.RequiredRoutines.Any());
+        await TryCatchUpAsync(callsRoutines).ConfigureAwait(false);
         if (!relations.Contains(null)) return;
 
         // A table that has arrived in the meantime may still lack rows.
@@ -90,14 +95,19 @@ internal sealed partial class PgStatementLocks
     }
 
     /// <summary>For the catalog of the connection's database, which a partitioned node reads as it is.</summary>
-    private async Task TryCatchUpAsync() =>
-        _mayBeStale = !await _locks.TryCatchUpAsync(OwnDatabase, cancellation).ConfigureAwait(false);
+    /// <param name="mayCallRoutines">A stable routine can read any strongly consistent table in the statement's snapshot.</param>
+    private async Task TryCatchUpAsync(bool mayCallRoutines)
+    {
+        var needsRows = mayCallRoutines && _locks.IsActiveActive && SchemaOf(OwnDatabase) is { } schema && RoutineReads.MayReadStrongTables(schema);
+        var attempt = needsRows ? _locks.TryCatchUpAsync(OwnDatabase, cancellation) : _locks.TryFindNamesAsync(cancellation);
+        _mayBeStale = !await attempt.ConfigureAwait(false);
+    }
 
     /// <summary>Only the tables that the statement names are worth waiting for an election.</summary>
     private async Task<SnapshotBounds> CatchUpForSnapshotAsync()
     {
         var bounds = await _locks.TryCatchUpAllAsync(cancellation).ConfigureAwait(false);
-        foreach (var database in statement.Tables.Count > 0 ? LinearizableDatabases(Relations().All) : [])
+        foreach (var database in _statement.Tables.Count > 0 ? LinearizableDatabases(Relations().All) : [])
             if (bounds.Current.Add(database)) await _locks.CatchUpAsync(database, cancellation).ConfigureAwait(false);
         if (bounds.Current.Contains(OwnDatabase)) CaughtUp = OwnDatabase;
         return bounds;
@@ -106,7 +116,7 @@ internal sealed partial class PgStatementLocks
     private IEnumerable<WantedLock> TableLocksOf(IEnumerable<PgTable> tables) =>
         from table in tables
         let isWritten = table == Target || _named!.OtherTargets.Contains(table)
-        where (isWritten ? !IsOptimistic : statement.LocksRows) && MayLock(table)
+        where (isWritten ? !IsOptimistic : _statement.LocksRows) && MayLock(table)
         select WantedLock.OfTable(table.Database, table.Definition.Name, isWritten ? LockMode.RowExclusive : LockMode.RowShare);
 
     private IEnumerable<DatabaseName> LinearizableDatabases(List<PgRelation?> relations) =>
@@ -115,7 +125,7 @@ internal sealed partial class PgStatementLocks
     /// <summary>A lease also keeps the views of its database current, because every schema change invalidates it.</summary>
     private bool IsCoveredByLeases(List<PgRelation?> relations)
     {
-        if (statement is PgStatement.Write || statement.LocksRows) return false;
+        if (_statement is PgStatement.Write || _statement.LocksRows) return false;
         if (relations.Exists(one => one is PgView view && view.Declared.RequiredRoutines.Any())) return false;
         var tables = relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).ToList();
         if (tables is not [{ Database: var database }, ..] || tables.Exists(table => table.Database != database)) return false;
@@ -144,11 +154,12 @@ internal sealed partial class PgStatementLocks
         if (_pessimistic == LockStrategy.RowsOnly
             && await _locks.TakeAsync(database, [WantedLock.OfTable(database, table.Name, LockMode.RowExclusive)], cancellation).ConfigureAwait(false))
             return;
+        if (table.HasLocalConstraints) return;
         try
         {
             await (table.Declaration is null ? AskAsync() : _locks.CatchUpAsync(database, cancellation)).ConfigureAwait(false);
         }
-        catch (OperationError error) when (error.LacksAgreement && !_locks.IsCutOff)
+        catch (OperationError error) when (error.LacksAgreement && !_locks.Cluster.IsCutOff)
         {
             // The leader may have changed during the question.
             await AskAsync().ConfigureAwait(false);

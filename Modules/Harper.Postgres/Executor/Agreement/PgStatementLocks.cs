@@ -12,8 +12,9 @@ namespace Harper.Actors.Postgres;
 /// Sees to it that one statement reads what was committed before it, and holds what it locks or writes (ADR 36). The statement runs first and locks then, so
 /// it runs again if a row has changed in between.
 /// </summary>
-internal sealed partial class PgStatementLocks(PgSession session, PgStatement statement, CancellationToken cancellation) : IStatementLocks
+internal sealed partial class PgStatementLocks(PgSession session, PgPrepared prepared, CancellationToken cancellation) : IStatementLocks
 {
+    private readonly PgStatement _statement = prepared.Statement;
     private readonly PgTransaction _transaction = session.Transaction;
     private readonly PgLocks _locks = session.Transaction.Locks;
     private SqlHost? _host;
@@ -37,10 +38,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     public bool IsOptimistic => Strategy is LockStrategy.Optimistic or LockStrategy.Blind;
 
-    /// <summary>Null if the parameters are not known, so that the statement may depend on any row.</summary>
-    public PgPrepared? Prepared { get; init; }
-
-    /// <summary>Decodes the parameters of <see cref="Prepared"/>.</summary>
+    /// <summary>Decodes the parameters.</summary>
     public Func<object?[]> Decoder { get; init; } = () => [];
 
     /// <summary>Set by a write, which has decoded them already.</summary>
@@ -48,9 +46,9 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     private PgWriteLocks WriteLocks => field ??= new(_locks, cancellation)
     {
-        KeepsAll = statement.LocksRows || CallsRoutines,
+        KeepsAll = _statement.LocksRows || CallsRoutines,
         AlwaysValidates = CallsRoutines,
-        IsUpsert = statement is PgStatement.Insert { Conflict: not null },
+        IsUpsert = _statement is PgStatement.Insert { Conflict: not null },
     };
 
     /// <inheritdoc cref="StatementRelations.Target"/>
@@ -65,17 +63,17 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
 
     /// <summary>Chooses the <see cref="Strategy"/>. Comes before anything is read.</summary>
     /// <param name="offered">The cheapest one that the caller can support.</param>
-    public async ValueTask BeginAsync(LockStrategy offered = LockStrategy.TablesFirst)
+    public async ValueTask BeginAsync(LockStrategy offered)
     {
-        if (statement.LocksRows && _transaction.Settings.IsReadOnly)
+        if (_statement.LocksRows && _transaction.Settings.IsReadOnly)
             throw PgError.Of("25006", "cannot execute SELECT FOR UPDATE in a read-only transaction");
         Strategy = offered == LockStrategy.Deferred ? LockStrategy.TablesFirst : offered;
         var current = _transaction.NeedsSnapshot ? await CatchUpForSnapshotAsync().ConfigureAwait(false) : null;
-        if (statement is PgStatement.Read { UsesSequences: true }) await TryCatchUpAsync().ConfigureAwait(false);
+        if (_statement is PgStatement.Read { UsesSequences: true }) await TryCatchUpAsync(CallsRoutines).ConfigureAwait(false);
         if (CallsRoutines) await CatchUpForRoutinesAsync().ConfigureAwait(false);
-        if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(offered).ConfigureAwait(false);
-        if (statement is not PgStatement.Show) _transaction.NoteQuery(current);
-        if (_transaction.Isolation is { IsSerializable: true } && statement.Tables.Count > 0 && session.Caller.Rules is null) FindSpans();
+        if (_statement.Tables.Count > 0 && _locks.Cluster.AreInUse) await PrepareTablesAsync(offered).ConfigureAwait(false);
+        if (_statement is not PgStatement.Show) _transaction.NoteQuery(current);
+        if (_transaction.Isolation is { IsSerializable: true } && _statement.Tables.Count > 0 && session.Caller.Rules is null) FindSpans();
     }
 
     /// <summary>For a statement that runs once, and sends its rows while they are read.</summary>
@@ -111,7 +109,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if (reason != RestartReason.SequenceConflict)
         {
             MarkBeforeReading();
-            _host = session.HostOf(Prepared?.Text ?? statement.Text, cancellation);
+            _host = session.HostOf(prepared.Text, cancellation);
         }
 
         _isRunning = true;
@@ -135,11 +133,12 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         if (failure is not OperationError error) return (failure as RestartException)?.Reason;
         if (IsDeferred && !cancellation.IsCancellationRequested)
         {
-            await LockTablesAsync(TakeDeferred().Relations).ConfigureAwait(false);
+            _deferred = null;
+            await LockTablesAsync().ConfigureAwait(false);
             return RestartReason.StaleRead;
         }
 
-        if (_hasOtherConstraints && statement is PgStatement.Change or PgStatement.Insert { Conflict: not null }
+        if (_hasOtherConstraints && _statement is PgStatement.Change or PgStatement.Insert { Conflict: not null }
             && error.Sql is { State: Breaches.NotNull or Breaches.FailedCheck })
             throw PgIsolation.ConcurrentUpdate();
         if (IsCurrent || !MayComeOfOldData(error)) return null;
@@ -167,7 +166,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         session.Routines.RefuseDefinerWrite(plan.Table);
         _dependencies?.Dispose();
         var (database, table) = (plan.Table.Database, plan.Table.Definition);
-        _dependencies = !table.IsAgreed ? null
+        _dependencies = !table.HasLocks ? null
             : new WriteDependencies(database, context, table.Declaration is not null, plan.Schema, _lockedByKey ?? _locks.Rent(database));
         _hasOtherConstraints = _dependencies?.HasOtherConstraints(table) == true;
         return _hasOtherConstraints && _transaction.Isolation is null ? throw new RestartException(RestartReason.StaleRead) : _dependencies;
@@ -213,7 +212,7 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         else _transaction.Isolation?.NoteSearch(table, SpansOf(table));
     }
 
-    public PointRecord FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values)
+    public IEnumerable<PointRecord> FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values)
     {
         var access = Host.Session.Table(table.Database, table.Definition.Name, Grants.Read);
         var rows = new SessionRows(table.Database, context, Host.Session, sequences: null);
@@ -221,10 +220,8 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         {
             if (!rows.Shows(table.Definition, row.Key, row.Record)) continue;
             access.Counts?.Read(row.Record);
-            return new(Exists: true, row.Record, row.Key, rows.VersionOf(row.Record));
+            yield return new(Exists: true, row.Record, row.Key, rows.VersionOf(row.Record));
         }
-
-        return default;
     }
 
     public async Task<bool> CallAsync(AdvisoryFunction function, long[] numbers)
@@ -243,6 +240,5 @@ internal sealed partial class PgStatementLocks(PgSession session, PgStatement st
         _pessimistic == LockStrategy.RowsOnly ? PgError.StateOf(error) is ['4', '2', ..] or ['2', '1' or '2' or '3', ..]
         : error is { Status: 400, Sql.State: var state } && (state is ['4', '2', ..] || (IsByKey && state is ['2', '2' or '3', ..]));
 
-    private bool HasNewSchema(WriteLowering plan) => _transaction.Pending.Schema is null
-        && !plan.Schema.IsBasedOn(session.Parts.Data.Databases.Find(plan.Table.Database)?.Engine.Catalog.Schema);
+    private bool HasNewSchema(WriteLowering plan) => _transaction.Pending.Schema is null && !plan.Schema.IsBasedOn(SchemaOf(plan.Table.Database));
 }

@@ -1,6 +1,5 @@
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Agreement;
-using Harper.Core.Identity;
 using Harper.Core.Permissions;
 using Harper.Core.Sql.Postgres;
 
@@ -13,7 +12,7 @@ internal static class PgTableLocking
     {
         var transaction = session.Transaction;
         if (isLast) PgCommands.NeedBlock(transaction, "LOCK TABLE");
-        await transaction.Locks.TryCatchUpAsync(new DatabaseName(transaction.Settings.Database), cancellation).ConfigureAwait(false);
+        await transaction.Locks.TryFindNamesAsync(cancellation).ConfigureAwait(false);
         foreach (var table in TablesOf(session, statement))
         {
             // A dump that has listed its tables from a stale catalog must fail, even if it reads no rows.
@@ -52,7 +51,7 @@ internal static class PgTableLocking
             var relation = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path);
             if (relation.IsInTemporarySchema) continue;
             if (relation is PgTable known && !IsAllowed(known)) throw PgError.Of("42501", $"permission denied for table {known.Name}");
-            if (relation is PgTable { Definition.IsAgreed: true } table) tables.Add(table);
+            if (relation is PgTable { Definition.HasLocks: true } table) tables.Add(table);
             else if (statement.Mode != LockMode.AccessShare)
                 throw relation is PgTable other ? LockLowering.NotAgreed(other, "LOCK TABLE") : PgError.NotServed("LOCK TABLE of what is no table");
         }

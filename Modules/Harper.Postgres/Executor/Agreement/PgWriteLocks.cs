@@ -141,18 +141,18 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
     private async Task CatchUpAsync(WriteDependencies run)
     {
         if (HasCaughtUp) return;
-        await locks.CatchUpAsync(run.Locks.Database, cancellation).ConfigureAwait(false);
+        if (!run.IsLocal) await locks.CatchUpAsync(run.Locks.Database, cancellation).ConfigureAwait(false);
         HasCaughtUp = true;
         Validate(run);
     }
 
-    /// <summary>If a run can neither restart nor has relied on a conflict, the commit reports any violation.</summary>
+    /// <summary>If a run can neither restart nor has relied on a conflict, the leader reports any violation that it can check.</summary>
     private void Validate(WriteDependencies run)
     {
         _mustValidate = false;
         if (!run.IsOutdated()) return;
         if (run.CanRestart) throw new RestartException(RestartReason.RowChanged);
-        if (IsUpsert || run.Locks.Conflicts is not []) throw PgIsolation.ConcurrentUpdate();
+        if (IsUpsert || run.IsLocal || run.Locks.Conflicts is not []) throw PgIsolation.ConcurrentUpdate();
     }
 
     /// <summary>The statement has run, and so needs no news of the leader unless it locks rows or values.</summary>

@@ -13,9 +13,8 @@ internal static class WholeTable
 {
     public static SqlHost OpenHost(PgSession session, PgStatement statement, CancellationToken cancellation)
     {
-        var host = TransactionHosts.Open(session.Parts, new Caller(session.Caller.User, SuperUser: true), statement.Text, session.Transaction.Pending);
-        host.Begin(cancellation);
-        return host;
+        var superUser = new Caller(session.Caller.User, SuperUser: true);
+        return TransactionHosts.Open(session.Parts, superUser, statement.Text, session.Transaction.Pending, cancellation);
     }
 
     /// <summary>The stored rows that the transaction has not written, and then its own.</summary>

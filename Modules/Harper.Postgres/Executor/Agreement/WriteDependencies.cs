@@ -35,6 +35,10 @@ internal sealed class WriteDependencies : IDisposable
 
     public RequiredLocks Locks { get; }
 
+    /// <summary>Whether this node grants the locks. A write and its foreign key actions use only one lock table.</summary>
+    public bool IsLocal => Locks.Held.Concat(Locks.Conflicts).Select(one => one.Table).Concat(Locks.Lookups.Select(one => one.Table))
+        .FirstOrDefault() is { HasLocalConstraints: true };
+
     /// <summary>The unique values in which ON CONFLICT has found no row. Their writers decide whether the statement inserts.</summary>
     public List<WantedLock>? Arbiters { get; private set; }
 

@@ -100,12 +100,16 @@ internal sealed class ForeignKeyActions(WriteSteps steps)
 
         // Triggers can write any value between two actions, so each action then takes the rows as it finds them, as in PostgreSQL.
         var cascaded = steps.Events is null ? Values : new CascadedValues();
+
+        // Duplicate parents have the same children.
+        HashSet<RecordKey>? seen = reference.Parent.HasLocalConstraints ? [] : null;
         foreach (var parent in parents)
         {
             await host.PauseIfDueAsync().ConfigureAwait(false);
             if (cascaded.Bytes > 0) steps.Session.Hold(cascaded.Bytes);
             foreach (var (child, assigned) in step.Actions.ChildrenOf(reference, parent, cascaded))
             {
+                if (seen?.Add(new RecordKey(child.Key.Span.ToArray())) == false) continue;
                 children.Add(new(steps.Keep(operation, step.Rows, child.Record), assigned, []) { Stored = (null, step.Rows.VersionOf(child.Record)) });
                 (steps as SingleStep)?.CheckSize(children.Count);
                 await host.PauseIfDueAsync().ConfigureAwait(false);

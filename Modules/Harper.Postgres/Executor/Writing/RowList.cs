@@ -3,6 +3,7 @@ using Harper.Actors.Operations.Sql;
 using Harper.Core.Keys;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Postgres;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
 
@@ -21,6 +22,8 @@ internal readonly record struct RowVersions(EncodedRecord? Old, EncodedRecord? N
     public int Line { get; init; }
 
     public long Bytes => 100 + (Old?.Values.Length ?? 0) + (New?.Values.Length ?? 0) + SqlValue.Size(Values);
+
+    public RecordKey OldKeyIn(WriteTarget target) => Stored.Key ?? target.KeyOf(Old!.Value);
 }
 
 /// <summary>Any number of rows. As a collection, it gives their values.</summary>

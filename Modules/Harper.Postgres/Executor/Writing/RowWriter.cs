@@ -41,6 +41,9 @@ internal sealed class RowWriter(PgSession session, WriteTarget target, PgTable t
     /// <summary>Stored keys and all constraints between rows are left to the commit.</summary>
     public bool IsBlind { get; init; }
 
+    /// <summary>The statement may commit without locking its rows.</summary>
+    public bool IsOptimistic { get; init; }
+
     /// <summary>The rows were read and locked before this step, so a trigger or a function may have changed them since.</summary>
     public bool RereadsRows { get; init; }
 
@@ -120,7 +123,7 @@ internal sealed class RowWriter(PgSession session, WriteTarget target, PgTable t
     private RowChange Change(TableOperation operation, in RowVersions row, bool checksKeys)
     {
         var (old, source) = (row.Old!.Value, SourceOf(operation));
-        var key = row.Stored.Key ?? target.KeyOf(old);
+        var key = row.OldKeyIn(target);
         var stored = RereadsRows ? Reread(row, key) : old;
         var patch = row.New ?? EncodedRecord.Empty;
         var change = row.New is null ? new RowChange(_table, key, old, null) : Updated(operation, key, old, ref patch);
@@ -130,10 +133,15 @@ internal sealed class RowWriter(PgSession session, WriteTarget target, PgTable t
         var atOldKey = isMoved ? new RowChange(_table, key, old, null) : change;
         if (!operation.IsAction) Policies.OfRole?.Check(Rows.Pending, stored, atOldKey.After);
         var read = isMoved || operation.IsAction ? null : ReadColumns;
+        // Replication ignores local locks. At READ COMMITTED, a change that arrives before the commit merges as if it had arrived afterwards.
+        var merges = _table.HasLocalConstraints && !IsOptimistic;
+        if (_table.HasLocalConstraints && row.New is not null) RefuseUndoing(operation, key, patch);
+        if (merges && !isMoved && !constraints.Context.Settings.ReadsOneMoment) read = [];
         var condition = Unbuffered is null ? Rows.ConditionOf(_table, key, stored, row.Stored.Version, read) : null;
         var write = atOldKey.After is null ? NewWrite(key, WriteMode.Delete, EncodedRecord.Empty, condition, source)
             : NewWrite(key, WriteMode.Update, patch, condition, source);
         if (operation.Incremented is { } counters) write = IncrementedColumns.Apply(write, counters, old, session.Parts.Data.ClusterRuns(ClusterVersion.V050));
+        if (merges && write.Mode == WriteMode.Update) write = IncrementedColumns.OnlyChanges(write, target, old);
         if (!operation.IsConstrained && session.Caller.Rules is null) constraints.Locks?.AddWrite(_table, write);
         else Judge.LockChanged(change, operation.IsAction ? LockPurpose.Action : LockPurpose.Change);
         Store(atOldKey, write);
@@ -141,6 +149,14 @@ internal sealed class RowWriter(PgSession session, WriteTarget target, PgTable t
         if (isMoved) CompleteMove(operation, change);
         Judge.CheckKeys(change, IsImmediate, isLatest: true);
         return change;
+    }
+
+    private void RefuseUndoing(TableOperation operation, RecordKey key, in EncodedRecord patch)
+    {
+        if (session.Transaction.LockedRows.Find(table, key) is not { } locked || Rows.Committed(_table, key) is not { } stored) return;
+        if (LockedRows.UndoneColumn(operation, locked, stored, patch) is not { } column) return;
+        throw PgError.Of("40001",
+            $"could not serialize access: another node has changed column \"{column}\" since this transaction locked the row, so retry the transaction");
     }
 
     /// <param name="patch">The assigned columns. Gets those that follow from them.</param>
@@ -163,6 +179,9 @@ internal sealed class RowWriter(PgSession session, WriteTarget target, PgTable t
     private EncodedRecord Reread(in RowVersions row, RecordKey key)
     {
         if (Rows.Read(_table, key) is { } stored && AreSame(row.Old!.Value, Rows.Detached(stored))) return stored;
+        // The row is locked, so only replication can have changed it if the transaction has not.
+        if (_table.HasLocalConstraints && !Rows.HasWritten(_table, key))
+            return Rows.Read(_table, key) is null ? throw PgTransaction.Overtaken() : row.Old!.Value;
         throw !target.HasConstraints ? PgTransaction.Overtaken() : PgError.Of("27000",
             $"tuple to be {(row.New is null ? "deleted" : "updated")} was already modified by an operation triggered by the current command");
     }
@@ -171,11 +190,7 @@ internal sealed class RowWriter(PgSession session, WriteTarget target, PgTable t
     {
         if (one.Shape == other.Shape && one.Values.Span.SequenceEqual(other.Values.Span)) return true;
         foreach (var column in target.Declaration.Columns)
-        {
-            var (left, right) = (StoredValues.In(one, column.Name), StoredValues.In(other, column.Name));
-            if (!left.Span.SequenceEqual(right.Span) && !(StoredValues.IsNull(left) && StoredValues.IsNull(right))) return false;
-        }
-
+            if (!StoredValues.AreSame(StoredValues.In(one, column.Name), StoredValues.In(other, column.Name))) return false;
         return true;
     }
 
@@ -192,12 +207,17 @@ internal sealed class RowWriter(PgSession session, WriteTarget target, PgTable t
         constraints.Host.CheckDeadline();
         var pending = Rows.Pending;
         if (Unbuffered is null) CheckCount(session, pending.Count + 1);
+        if (IsConverted(pending)) throw PgTransaction.Overtaken();
         pending.Admit(table);
         pending = ReplicaRole.NoteWrite(session, constraints.Context.Settings, pending, table, target.Schema, isLoad: false);
         var key = SqlCodec.Decode(StoredValues.In(change.After ?? change.Before!.Value, _table.PrimaryKey).Span)!;
         var isUnseen = write.Source == WriteSource.Action && change.After is { } after && !Rows.Shows(_table, write.Key, after);
         Rows.Pending = pending.With(table, key, change.After, write, default, isUnseen);
     }
+
+    /// <summary>Whether another transaction has changed the consistency of the table that this one wrote first.</summary>
+    private bool IsConverted(PendingRows pending) => pending is { Schema: null, First: var (database, first) } && first.Policy != _table.Policy
+        && database == table.Database && Rows.Table(first.Name.Value)?.Declaration?.Placement != first.Declaration?.Placement;
 
     private sealed record RowPolicies(RowRights? OfTable, RolePolicyCheck? OfRole)
     {

@@ -13,7 +13,8 @@ namespace Harper.Actors.Postgres;
 /// <summary>
 /// Makes one attempt of a statement a single step. Its rows stay out of the transaction until it has their locks, so a restart undoes nothing.
 /// </summary>
-internal sealed class SingleStep(PgSession session, PgPrepared prepared, WriteLowering plan, PgConstraints constraints, CancellationToken cancellation)
+internal sealed class SingleStep(
+    PgSession session, PgPrepared prepared, WriteLowering plan, PgStatementLocks locks, PgConstraints constraints, CancellationToken cancellation)
     : WriteSteps(session, prepared, cancellation)
 {
     private RowWriter? _writer;
@@ -27,13 +28,13 @@ internal sealed class SingleStep(PgSession session, PgPrepared prepared, WriteLo
     public bool IsAlone { get; init; }
 
     /// <inheritdoc cref="RowWriter.IsBlind"/>
-    public bool IsBlind { get; init; }
+    public bool IsBlind => locks.Strategy == LockStrategy.Blind;
 
     /// <summary>The statement can restart with other steps if it fills the buffer.</summary>
     public bool MayOverflow { get; init; }
 
     /// <summary>Set if the statement calls routines, which see its earlier rows.</summary>
-    public OuterStatement? Outer { get; init; }
+    public OuterStatement? Outer => locks.CallsRoutines ? locks.Outer : null;
 
     /// <summary>The lookup of an UPDATE or a DELETE by key, and the row that it has found.</summary>
     public (PointLookup? Lookup, PointRow? Row) ByKey { get; init; }
@@ -55,6 +56,7 @@ internal sealed class SingleStep(PgSession session, PgPrepared prepared, WriteLo
         : _writer ??= new(Session, operation.Target, plan.Table, constraints)
         {
             IsBlind = IsBlind || DocumentWriter.IsNeeded(plan.Table),
+            IsOptimistic = locks.IsOptimistic,
             ReadColumns = ReadColumns,
         };
 
@@ -80,7 +82,7 @@ internal sealed class SingleStep(PgSession session, PgPrepared prepared, WriteLo
     {
         var table = new PgTable(database, child, constraints.Context.Catalog);
         var target = WriteTarget.Of(table, constraints.Context.Catalog);
-        (_children ??= [])[target] = new RowWriter(Session, target, table, constraints);
+        (_children ??= [])[target] = new RowWriter(Session, target, table, constraints) { IsOptimistic = locks.IsOptimistic };
         return new(target);
     }
 

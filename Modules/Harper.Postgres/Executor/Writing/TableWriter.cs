@@ -1,5 +1,4 @@
 using Harper.Core.Constraints;
-using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
@@ -80,16 +79,13 @@ internal sealed class TableWriter(WriteSteps steps, TableOperation operation, Wr
         else foreach (var batch in changes.Batches()) await steps.CheckAsync(operation, step => batch.ForEach(step.CheckKeys)).ConfigureAwait(false);
     }
 
-    private RecordKey KeyOf(RowVersions row) => row.Stored.Key ?? operation.Target.KeyOf(row.Old!.Value);
-
     /// <summary>A statement changes a row only once, however often a join or its WITH queries find it.</summary>
-    private bool IsRepeated(in RowVersions row) =>
-        row.Old is not null && plan is not null && steps.TracksRows && steps.HasWritten(operation.Target, KeyOf(row));
+    private bool IsRepeated(in RowVersions row) => plan is not null && steps.HasWritten(operation.Target, row.OldKeyIn(operation.Target));
 
     private async ValueTask FlushAsync()
     {
         if (_batch is not [var first, ..] rows) return;
-        if (first.Old is not null && steps.TracksRows) rows = [.. rows.DistinctBy(KeyOf).Where(row => !IsRepeated(row))];
+        if (first.Old is not null && steps.TracksRows) rows = [.. rows.DistinctBy(row => row.OldKeyIn(operation.Target)).Where(row => !IsRepeated(row))];
         if (operation.BeforeRow is [] || rows is []) await ApplyAsync(rows).ConfigureAwait(false);
         else await FireAsync(rows).ConfigureAwait(false);
         _batch.Clear();

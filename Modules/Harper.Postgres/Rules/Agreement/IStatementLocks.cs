@@ -19,8 +19,8 @@ internal interface IStatementLocks
     /// <summary>Finds and locks the row of a point lookup. Returns null if there is none, or if it is skipped.</summary>
     ValueTask<object?[]?> LockAsync(RowLocking locking, PointLookup lookup);
 
-    /// <summary>The row that the caller sees under the values of a unique index, which may be one that the transaction has written.</summary>
-    PointRecord FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values);
+    /// <summary>The rows that the caller sees under the values of a unique index, including its own. Only a merge leaves several.</summary>
+    IEnumerable<PointRecord> FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values);
 
     /// <summary>Calls a routine as a part of the statement. A set is returned as a list.</summary>
     ValueTask<object?> CallAsync(BoundRoutine routine, object?[] arguments, PgContext context);

@@ -53,7 +53,7 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
                 ?? throw PgError.NotServed($"{_first.Words} of a sub-select, a view or a nested join", "name the tables to lock with OF", leaf.At);
             if (use.Table.IsTemporary) continue;
             if (use.Table.IsMaterializedView) throw PgError.Of("42809", $"cannot lock rows in materialized view \"{use.Table.Name}\"");
-            if (!use.Table.Definition.IsAgreed) throw NotAgreed(use.Table, _first.Words);
+            if (!use.Table.Definition.HasLocks) throw NotAgreed(use.Table, _first.Words);
             if (!use.Table.Permission.Granted.HasFlag(Grants.Update)) throw use.Denied();
             _tables.Add((use.Table, clauses.Max(clause => clause.Mode)));
             keys.Add(new PgOutput("/key", new Typed(use.Stored(use.Used[0]), PgType.Text)));

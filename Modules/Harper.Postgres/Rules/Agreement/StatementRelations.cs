@@ -10,9 +10,11 @@ internal sealed class StatementRelations
         var named = ViewLowering.RelationsOf(statement, catalog);
         All = named.ConvertAll(one => one.Relation);
         Mentions = named.ConvertAll(one => (ReferenceEquals(one.Reader, statement) ? null : one.Reader, one.Position));
+        LocalTables = [.. All.OfType<PgTable>().Where(one => one.Definition.HasLocalConstraints).GroupBy(one => one.Database)];
         if (statement is PgStatement.Write write)
         {
-            Target = catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
+            Target = catalog.Find(write.Table.Path) is PgTable { Definition.HasLocks: true } table ? table : null;
+            MixesLockTables = Target is { Definition.IsAgreed: false } && All.Exists(one => one is PgTable { Definition.IsAgreed: true });
             IsStepwise = write is PgStatement.WithWrites
                 || (Target is not null && TriggerReach.MayFire(write, Target.Definition.Declaration, catalog.SchemaOf(Target.Database.Value)));
             if (write is PgStatement.WithWrites several) OtherTargets = [.. several.Writes.Select(one => catalog.Find(one.Table.Path)).OfType<PgTable>()];
@@ -31,8 +33,14 @@ internal sealed class StatementRelations
     /// <summary>For each of <see cref="All"/>, the query of the view that names it, if any, and its index in <see cref="PgStatement.Tables"/>.</summary>
     public List<(PgStatement? View, int Position)> Mentions { get; }
 
-    /// <summary>The table that the statement writes, if that is strongly consistent.</summary>
+    /// <summary>The table that the statement writes, if that has locks.</summary>
     public PgTable? Target { get; }
+
+    /// <summary>The tables whose locks this node grants.</summary>
+    public IGrouping<DatabaseName, PgTable>[] LocalTables { get; } = [];
+
+    /// <summary>It reads a strongly consistent table, but the grants for its target do not catch up with the leader.</summary>
+    public bool MixesLockTables { get; }
 
     /// <summary>The tables of its writes within WITH.</summary>
     public PgTable[] OtherTargets { get; } = [];
@@ -50,5 +58,5 @@ internal sealed class StatementRelations
     public DatabaseName? OnlyReads { get; }
 
     private static bool IsDeclaredIn(PgRelation? relation, DatabaseName database) =>
-        relation is PgTable { Definition: { IsAgreed: true, Declaration: not null } } table && table.Database == database;
+        relation is PgTable { Definition: { IsAgreed: true, Declaration.IsMaterializedView: false } } table && table.Database == database;
 }

@@ -115,7 +115,13 @@ internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[]
         while (plan.Final is { } final) plan = await final().ConfigureAwait(false);
         run.Notes!.Plan = plan;
         if (plan.Limit != 0) await SelectRows.Of(plan, run).LongCountAsync().ConfigureAwait(false);
-        foreach (var step in PlanSteps.Analyzed(plan, run.Notes)) yield return step;
+        foreach (var step in PlanSteps.Analyzed(plan, run.Notes))
+        {
+            yield return step;
+
+            // Not "Rows Removed by Filter": a scan reads whole blocks, so a LIMIT can leave rows that no filter has seen.
+            if (step is [_, _, _, _, double returned, double read] && read > returned) yield return ["  Rows Read", null, (long)read];
+        }
     }
 
     /// <summary>The values that EXECUTE gives to the parameters of a prepared statement.</summary>

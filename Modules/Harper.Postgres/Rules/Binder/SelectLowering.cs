@@ -50,7 +50,13 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
             GroupTypes = [.. keys.Select(key => StoredTerms.BehindGroup(key).Any() ? null : key.Type)],
             GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents.Concat(StoredTerms.BehindGroup(key)))],
         };
-        if (keys.Count > 0) query.GroupBy.AddRange(tables.Uses.SelectMany(table => DeterminedColumns(table.Use, keys)));
+        if (keys.Count > 0)
+        {
+            var results = outputs.Select(output => output.Value).Concat(order.Select(term => term.Value)).Concat(on).Concat(_lists);
+            var ungrouped = results.Select(value => value.Value).Append(having).SelectMany(Unaggregated);
+            query.GroupBy.AddRange(tables.Uses.SelectMany(table => DeterminedColumns(table.Use, keys, ungrouped)));
+        }
+
         if (keys.Count > 0 && outer.Uses is { } uses)
             NoteKeyDependencies(uses, tables, keys, [having, .. query.Items.Select(item => item.Value), .. order.Select(term => term.Value.Value)]);
 
@@ -78,13 +84,41 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
     }
 
     /// <summary>A primary key determines the other columns. The engine knows that only of the key under which rows are stored.</summary>
-    private static IEnumerable<Expression> DeterminedColumns(TableUse use, List<Typed> keys)
+    private static IEnumerable<Expression> DeterminedColumns(TableUse use, List<Typed> keys, IEnumerable<Column> ungrouped)
     {
         if (use.Table.Definition.Declaration?.PrimaryKey is not { Deferral: Schema.Deferral.NotDeferrable } primary) return [];
         var grouped = keys.Where(key => key.Origin is not null).SelectMany(key => key.Value.Parts().OfType<Column>())
             .Where(column => column.Table[0] == use.Alias).Select(column => column.Name).ToHashSet();
         if (grouped.Contains(use.Used[0]) || !primary.Parts.All(part => grouped.Contains(part.Column))) return [];
-        return use.Used.Skip(1).Where(name => !grouped.Contains(name)).Select(use.Stored);
+
+        // A merge can duplicate the key, and the duplicates must share a group unless the result shows their difference.
+        var needed = !use.Table.Definition.HasLocalConstraints
+            ? use.Used.Skip(1)
+            : ungrouped.Where(column => column.Table is [var alias] && alias == use.Alias).Select(column => column.Name!).Distinct();
+        return needed.Where(name => !grouped.Contains(name)).Select(use.Stored);
+    }
+
+    /// <summary>The columns that a value reads outside its aggregates, also through a window or a subquery.</summary>
+    private static IEnumerable<Column> Unaggregated(Expression? value)
+    {
+        if (value is not Call call) return value is Column column ? [column] : [];
+        IEnumerable<Expression?> inputs = call.Detail switch
+        {
+            SubQuery sub => [.. call.Arguments, .. ValuesOf(sub.Query).SelectMany(inner => inner?.Parts() ?? []).Where(IsLeaf)],
+            CallClauses { Over: { } over } clauses =>
+                [.. call.Arguments, .. over.Partition, .. over.Order.Select(term => term.Value), .. new[] { clauses.Filter }.OfType<Expression>()],
+            _ => Functions.Aggregates.Is(call) ? [] : call.Arguments,
+        };
+        return inputs.SelectMany(Unaggregated);
+
+        static bool IsLeaf(Expression part) => part is Column or Call { Detail: not null };
+
+        static IEnumerable<Expression?> ValuesOf(SelectStatement query) =>
+        [
+            query.Where, query.Having, .. query.Items.Select(item => item.Value), .. query.OrderBy.Select(term => term.Value),
+            .. query.From.Select(source => source.On),
+            .. query.From.Select(source => source.Rows).OfType<Derived>().SelectMany(derived => ValuesOf(derived.Query)),
+        ];
     }
 
     private static void NoteKeyDependencies(List<RelationUse> uses, FromLowering tables, List<Typed> keys, Expression?[] values)

@@ -52,7 +52,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
             IsHidden = !table.MayRead(column),
             IsGenerated = column.IsGenerated || table.Definition.Declaration?.Find(column.Name)?.Generated is not null,
             FullTextFields = [.. table.FullText.Where(field => field.Sources.Contains(column.Name)).Select(field => field.Name)],
-        }),
+        }).Concat(SystemColumns()),
         table.Schema);
 
     /// <summary>The value of a column, from the stored one that has this name.</summary>
@@ -120,6 +120,19 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
         && statement.Context.Pending.Of(table).Rows is { Count: <= UncommittedRows.MaxRows } rows
             ? Source with { Uncommitted = new UncommittedRows(PolicyFilter.Visible(rows, table, statement.Context)) }
             : null;
+
+    /// <inheritdoc cref="Schema.TableDeclaration.RowId"/>
+    private ScopeColumn[] SystemColumns()
+    {
+        if (table.Definition is not { HasLocalConstraints: true, PrimaryKey: Schema.TableDeclaration.HiddenKey }) return [];
+        return [new ScopeColumn(Schema.TableDeclaration.RowId, UseKey) { IsHidden = true }];
+
+        Typed UseKey(int at)
+        {
+            IsReferenced = true;
+            return table.IsReadable ? new Typed(new Column(at, [Alias], Used[0]), PgType.Text) : throw Denied();
+        }
+    }
 
     private bool IsNew(Expression part) =>
         part is Column { Name: { } name } && table.Definition.Find(name) is null && table.Definition.Derived.Find(name) is null;

@@ -253,6 +253,9 @@ internal sealed class TermLowering(PgScope scope)
             case ("pg_sleep", [var seconds]):
                 var pause = QueryParser.AllOf(at, MadeRows.Delayed(_statement.Convert(seconds, PgType.Float8).Value));
                 return new Typed(new SubQuery(pause, SubQueryKind.Value).Of(at), PgType.Void);
+            case var _ when SlotFunctions.Has(name):
+                _statement.Collected?.AddFeature($"the function {name}");
+                return SlotFunctions.Lower(at, name, arguments, _statement);
             case var _ when BackendFunctions.Has(name):
                 _statement.Collected?.AddFeature($"the function {name}");
                 return BackendFunctions.Lower(at, name, arguments, _statement);

@@ -119,7 +119,7 @@ internal sealed class WriteLowering
             };
             var change = Change is null ? null : new TableOperation(target, kind, NamesOf(Change.Columns), isReplica)
             {
-                Incremented = target.HasConstraints ? null : Incremented(target.Declaration),
+                Incremented = target.Declaration.Placement.IsByCluster ? null : Incremented(target.Declaration),
             };
             _operations = (isReplica, insert, change);
         }

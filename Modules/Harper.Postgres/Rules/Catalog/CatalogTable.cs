@@ -13,12 +13,12 @@ namespace Harper.Core.Sql.Postgres;
 /// </param>
 /// <param name="rows">Null: a node has no such things.</param>
 internal sealed class CatalogTable(string name, string columns, Func<PgContext, IEnumerable<object?[]>>? rows = null)
-    : PgRelation(new PgHome(name.StartsWith("pg_", StringComparison.Ordinal) ? PgCatalog.Own : PgCatalog.Standard), name)
+    : PgRelation(new PgHome(name.Split('_')[0] is "pg" or "harper" ? PgCatalog.Own : PgCatalog.Standard), name)
 {
     /// <summary>A column of each table of <c>pg_catalog</c> that <c>*</c> leaves out.</summary>
     public const string TableOid = "tableoid";
 
-    public static readonly CatalogTable[] All = [.. RelationTables.All, .. SystemTables.All, .. StandardTables.All, .. ActivityTables.All];
+    public static readonly CatalogTable[] All = [.. RelationTables.All, .. SystemTables.All, .. StandardTables.All, .. ActivityTables.All, .. MergeTables.All];
 
     /// <summary>Its rows tell the types of columns.</summary>
     public bool NeedsSamples { get; init; }

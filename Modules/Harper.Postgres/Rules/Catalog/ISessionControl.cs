@@ -5,6 +5,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>What a statement may ask about the sessions of the cluster.</summary>
 internal interface ISessionControl
 {
+    ISlotControl Slots { get; }
+
     /// <summary>Sends a warning to the statement's own client.</summary>
     void Warn(string message);
 

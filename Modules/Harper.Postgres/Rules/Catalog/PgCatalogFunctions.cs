@@ -28,7 +28,7 @@ internal static class PgCatalogFunctions
         Strict("pg_backend_pid", "> int4", a => a.Context.Settings.ProcessId),
         Strict("pg_is_in_recovery pg_is_wal_replay_paused", "> bool", _ => false),
         Strict("pg_my_temp_schema", "> oid", a => a.Context.Catalog.HasTemporary ? PgCatalog.OidOf(TemporaryObjects.SchemaName) : 0),
-        Strict("pg_is_other_temp_schema pg_relation_is_publishable", "oid > bool", _ => false),
+        Strict("pg_is_other_temp_schema", "oid > bool", _ => false),
         Strict("pg_advisory_unlock_all", "> void", _ => ""),
         Strict("pg_client_encoding getdatabaseencoding", "> name", _ => "UTF8"),
         Strict("pg_encoding_to_char", "int4 > name", a => a.Whole(0) == 6 ? "UTF8" : throw PgError.NotServed("an encoding other than UTF8")),
@@ -38,6 +38,7 @@ internal static class PgCatalogFunctions
     private static IEnumerable<PgFunction> OfObjects =>
     [
         .. RoutineFunctions.All,
+        .. PublicationTables.Functions,
         Lax("pg_typeof", "any > regtype", a => a.Types[0].Oid),
         Lax("format_type", "oid int4 > text", a => a[0] is null ? null
             : a.Context.Catalog.TypeOf(a.Whole(0)) is { } type ? a.Context.Catalog.NameOf(type, a[1] is null ? null : (int)a.Whole(1))

@@ -83,7 +83,8 @@ internal static class RelationTables
         { Oid = Dependencies.Defaults },
         new("pg_depend", "*classid *objid *objsubid:int4 *refclassid *refobjid *refobjsubid:int4 *deptype:char",
             all => new Dependencies(all.Catalog, all).Rows),
-        new("pg_description", "*objoid *classoid *objsubid:int4 *description:text", all => Comments(all.Catalog).Where(row => row[^1] is not null)),
+        new("pg_description", "*objoid *classoid *objsubid:int4 *description:text",
+            all => Comments(all.Catalog).Concat(PublicationTables.Comments(all)).Where(row => row[^1] is not null)),
     ];
 
     private static CatalogTable[] Overviews =>
@@ -165,7 +166,7 @@ internal static class RelationTables
             (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), HasRule(one),
             related.Contains(one) || (one is PgTable table && catalog.Index.IsReferenced(table)),
             PgPolicy.SecurityOf(one) is { IsEnabled: true }, PgPolicy.SecurityOf(one) is { IsForced: true },
-            one is not PgTable { IsPopulated: false }, one.Kind is "r" or "m" ? "d" : "n"));
+            one is not PgTable { IsPopulated: false }, PublicationTables.IdentityOf(one)));
 
         // Tools tell tables and views from indexes by this.
         static long RowTypeOf(PgRelation one) => one is PgIndex or PgSequence ? 0 : OidOf($"{one.Home.Database}/type/{one.StoredName}");

@@ -41,11 +41,11 @@ internal static class SystemTables
             + "datacl:_text",
             all => all.Catalog.WholeDatabases.Select(name => Row(OidOf(name), name))),
         new("pg_tablespace", "oid:oid=1663 spcname:name=pg_default spcowner:oid=10 spcacl:_text spcoptions:_text", _ => [[]]),
-        new("pg_roles", "*rolname:name *rolsuper:bool rolinherit:bool=t rolcreaterole:bool rolcreatedb:bool rolcanlogin:bool=t rolreplication:bool "
+        new("pg_roles", "*rolname:name *rolsuper:bool rolinherit:bool=t rolcreaterole:bool rolcreatedb:bool rolcanlogin:bool=t *rolreplication:bool "
             + "rolconnlimit:int4=-1 rolpassword:text rolvaliduntil:timestamptz rolbypassrls:bool rolconfig:_text *oid",
             all => RoutineTables.OtherOwners(all.Catalog).Union(PgPolicy.OtherRoles(all.Catalog)).Union(MaterializedViews.OtherOwners(all.Catalog))
-                .Select(name => Row(name, null, RoutineTables.OidOfUser(name, all.Catalog)))
-                .Prepend([all.Settings.User, all.Catalog.Sight.SuperUser, UserOid])),
+                .Select(name => Row(name, null, null, RoutineTables.OidOfUser(name, all.Catalog)))
+                .Prepend([all.Settings.User, all.Catalog.Sight.SuperUser, all.Catalog.Sight is { SuperUser: true } or { MayReplicate: true }, UserOid])),
         new("pg_user", "*usename:name usesysid:oid=10 usecreatedb:bool *usesuper:bool userepl:bool usebypassrls:bool passwd:text valuntil:timestamptz",
             all => [[all.Settings.User, all.Catalog.Sight.SuperUser]]),
         new(Settings, "*name:text *setting:text *unit:text category:text short_desc:text extra_desc:text context:text vartype:text source:text "
@@ -66,12 +66,8 @@ internal static class SystemTables
         new("pg_inherits", "inhrelid inhparent inhseqno:int4 inhdetachpending:bool"),
         MaterializedViews.Overview,
         new("pg_partitioned_table", "partrelid partstrat:char partnatts:int2 partattrs:int2vector partclass:oidvector"),
-        new("pg_publication",
-            "oid pubname:name pubowner puballtables:bool pubinsert:bool pubupdate:bool pubdelete:bool pubtruncate:bool pubviaroot:bool"),
-        new("pg_publication_namespace", "oid pnpubid pnnspid"),
-        new("pg_publication_rel", "oid prpubid prrelid prqual:text prattrs:int2vector"),
+        .. PublicationTables.All,
         new("pg_range", "rngtypid rngsubtype rngmultitypid rngcollation"),
-        new("pg_replication_slots", "slot_name:name plugin:name slot_type:text datoid database:name temporary:bool active:bool active_pid:int4"),
         new("pg_statistic_ext", "oid stxrelid stxname:name stxnamespace stxowner stxstattarget:int4 stxkeys:int2vector stxkind:_char"),
         TriggerTables.Triggers,
     ];

@@ -28,7 +28,7 @@ internal static class Definitions
         Drop { Kind: PgKind.Database or PgKind.Schema } => ["drop_database"],
         Drop or Truncate => ["drop_table"],
         RoutineDefinition.DropRoutines => ["drop_table"],
-        Alter or TriggerDefinition => ["create_table", "drop_table"],
+        Alter or TriggerDefinition or PublicationDefinition => ["create_table", "drop_table"],
         Comment comment when DumpedOptions.AreIn(comment.Words) => ["create_table", "drop_table"],
         _ => ["create_table"],
     };
@@ -60,6 +60,7 @@ internal static class Definitions
             case Drop { Kind: PgKind.Type or PgKind.Domain } drop: new Dropping(draft, drop.Cascades).Types(drop); break;
             case Drop drop: new Dropping(draft, drop.Cascades).Relations(drop.Kind, drop.Objects, drop.IsConditional); break;
             case TriggerDefinition trigger: TriggerEdits.Apply(draft, trigger); break;
+            case PublicationDefinition publication: new PublicationEdits(draft, publication).Apply(); break;
             case Truncate truncate: Empty(draft, truncate); break;
             case Comment comment: Describe(draft, comment); break;
         }

@@ -14,6 +14,7 @@ internal sealed partial class Dropping
             Routines(dropped, Schema.UsersOfRoutine(routine.Id).OfType<RoutineDeclaration>());
             CallsOfDomains(dropped, routine.Id);
             foreach (var table in Schema.UsersOfRoutine(routine.Id).OfType<TableDeclaration>()) CallsOfTable(dropped, table.Name, routine.Id);
+            IndirectCallsOfColumns(dropped, routine.Id);
             if (Schema.UsersOfRoutine(routine.Id).FirstOrDefault() is not { } other) continue;
             Needed(dropped, other.Name);
             throw PgError.NotServed($"CASCADE from {dropped} to {other.Name}", "drop what calls it first");
@@ -29,6 +30,17 @@ internal sealed partial class Dropping
     }
 
     private void BodiesUsing(string dropped, string relation) => Routines(dropped, Schema.Routines.Where(one => one.Relations.Contains(relation)));
+
+    /// <summary>A merge would store NULL once a function that it reaches is gone, and nodes merge a row at different times.</summary>
+    private void IndirectCallsOfColumns(string dropped, string id)
+    {
+        foreach (var (table, column, _) in StoredCalls.MergedCalls(draft).Where(call => call.Routine.Id == id))
+        {
+            if (Schema.Table(table)?.Find(column) is null) continue;
+            Needed(dropped, $"column {column} of table {table}");
+            Column(table, column);
+        }
+    }
 
     private void CallsOfTable(string dropped, string name, string id)
     {

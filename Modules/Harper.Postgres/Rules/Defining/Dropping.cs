@@ -58,7 +58,8 @@ internal sealed partial class Dropping(SchemaDraft draft, bool cascades)
     public void All(string prefix, string dropped)
     {
         var own = Schema.Declared.Values
-            .Where(one => one is not (DatabaseDeclaration or TableDeclaration { StagedAs: not null }) && Schema.PrefixOf(one.Name) == prefix).ToList();
+            .Where(one => one is not (DatabaseDeclaration or PublicationDeclaration or TableDeclaration { StagedAs: not null }))
+            .Where(one => Schema.PrefixOf(one.Name) == prefix).ToList();
         foreach (var declaration in own.Where(one => MaterializedViews.OwnerOf(one.Name) is null)) Needed(dropped, declaration.Name);
         List<string> views = [.. own.OfType<ViewDeclaration>().Select(view => view.Name)], tables = [.. own.OfType<TableDeclaration>().Select(one => one.Name)];
         foreach (var view in views) View(view, views);

@@ -6,7 +6,16 @@ namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A table before and after a statement.</summary>
 /// <param name="Before">Null: the statement makes it.</param>
-internal sealed record TableChange(TableDeclaration? Before, TableDeclaration After);
+internal sealed record TableChange(TableDeclaration? Before, TableDeclaration After)
+{
+    public bool IsConversion => Before is not null && Before.Placement != After.Placement;
+
+    /// <summary>Nodes that merge a late write before and after DROP EXPRESSION would keep different values.</summary>
+    public bool DropsLocalExpression => Before is not null && After.Placement.HasLocalConstraints
+        && Before.Columns.Any(old => old.Generated is not null && After.Columns.Any(column => column.Number == old.Number && column.Generated is null));
+
+    public bool DropsColumns => Before is not null && After.Life.Former.Any(former => former.Value is null && !Before.Life.Former.Contains(former));
+}
 
 /// <summary>
 /// Says what a draft means for rows. The leader judges all writes of a transaction by the schema at its end, so writes that were made under other rules must
@@ -34,7 +43,7 @@ internal sealed class RowConsequences
         if (pending.Temporary?.Database.Value == draft.Database) Written.UnionWith(pending.Temporary.WrittenTables.Select(table => table.Value));
         var affected = changes.Select(change => change.Before).OfType<TableDeclaration>().Select(table => table.Name)
             .Except(_all.Select(change => change.Before?.Name).OfType<string>())
-            .Concat(Changed.Where(change => change.Before is not null && !JudgesAlike(change)).Select(change => change.Before!.Name));
+            .Concat(Changed.Where(change => change.Before is not null && !JudgesAlike(change) && !KeepsWrites(change)).Select(change => change.Before!.Name));
         Folded = [.. affected.Concat(draft.Emptied).Where(Written.Contains).Select(name => new TableName(name))];
 
         // An intent table has the columns and indexes that its target had when it was created.
@@ -49,11 +58,12 @@ internal sealed class RowConsequences
         }
 
         Rewritten = _all.FindAll(change => change.Before is { } before && !draft.Emptied.Contains(before.Name)
-            && (change.After.NeedsRewrite || RewritesColumns(change, avoidsRewrite) || Folded.Contains(new TableName(before.Name))));
+            && (change.IsConversion || change.After.NeedsRewrite || RewritesColumns(change, avoidsRewrite) || Folded.Contains(new TableName(before.Name))));
 
         // A rewrite copies the pending rows, also if it leaves the declaration as it was.
         Folded.UnionWith(Rewritten.Select(change => change.Before!.Name).Where(Written.Contains).Select(name => new TableName(name)));
         foreach (var change in Changed) TableOptions.RefuseWhatCannotHold(draft.Schema, change.Before, change.After, Rewritten.Contains(change));
+        PublicationDependencies.RefuseUnpublishedChanges(draft, Written);
     }
 
     public List<TableChange> Changed { get; }
@@ -69,6 +79,10 @@ internal sealed class RowConsequences
 
     /// <summary>The tables whose pending writes end here, by their names before the statement.</summary>
     public HashSet<TableName> Folded { get; }
+
+    /// <summary>The tables whose pending writes outlast a change of their constraints or columns.</summary>
+    public IEnumerable<TableName> Kept =>
+        Changed.Where(change => KeepsWrites(change) && !JudgesAlike(change)).Select(change => new TableName(change.Before!.Name));
 
     /// <summary>The tables whose write intents stay valid, but need other indexes.</summary>
     public HashSet<TableName> Reindexed { get; } = [];
@@ -86,6 +100,11 @@ internal sealed class RowConsequences
         : Adds(table => table.HasTrimmedReferences) ? "a foreign key from varchar or text to char" : null;
 
     public bool AddsCounters => Adds(table => table.HasCounters);
+
+    public bool AddsLocalConstraints => Adds(table => table.Placement.HasLocalConstraints)
+        || (_draft.Schema.Database.Placement is { LocalConstraints: true } placement && placement != _draft.Before.Database.Placement);
+
+    public bool ConvertsTables => Changed.Exists(change => change.IsConversion);
 
     /// <summary>Names the first use of storage format 15 in the database. Later ones reach no member that lacks it.</summary>
     public string? FirstExtendedFeature => _draft.Before.HasExtendedFeatures ? null
@@ -124,6 +143,7 @@ internal sealed class RowConsequences
             .SelectMany(view => view.Reads).Select(source => source.Name)
             .Concat(TypePropagation.TypesInUse(_draft))
             .Concat(NewlyCalled)
+            .Concat(PublicationDependencies.NewMembers(_draft))
             .Concat(Names.Select(_draft.Before.PrefixOf).Where(prefix => prefix is not ""));
 
     private IEnumerable<string> NewlyCalled =>
@@ -134,7 +154,7 @@ internal sealed class RowConsequences
     /// <summary>Each table whose rows must be judged now, with the rules that they are known to keep.</summary>
     public IEnumerable<(string Table, TableDeclaration Kept)> ToValidate =>
         from change in _all
-        where change is { Before: not null, After.Placement.IsByCluster: true }
+        where change is { Before: not null, After.Placement.HasConstraints: true }
         let kept = change.Before!.ForeignKeys.RemoveAll(key => IsRecomputed(change.After.Name, key))
         where change.Before != change.After || kept.Length < change.Before!.ForeignKeys.Length
         select (change.After.Name, (Rewritten.Contains(change) ? change.After : change.Before!) with { ForeignKeys = kept });
@@ -149,6 +169,10 @@ internal sealed class RowConsequences
 
     private IEnumerable<string> NamesOfIndexes(TableDeclaration? table) => SchemaDraft.IndexesOf(_draft.Before, table);
 
+    /// <summary>The leader does not check local constraints, so earlier writes stay valid as long as their columns mean the same.</summary>
+    private bool KeepsWrites(TableChange change) => change is { Before: { } before, After: { Placement.HasLocalConstraints: true } after }
+        && !IsFilled(after) && after.Columns.All(column => column.Number > before.LastColumn || before.Find(column.Name)?.Number == column.Number);
+
     private static bool JudgesAlike(TableChange change) => RulesOf(change.Before!) == RulesOf(change.After);
 
     private static string RulesOf(TableDeclaration table) => (table with
@@ -156,6 +180,7 @@ internal sealed class RowConsequences
         Comment = null,
         IsExported = false,
         ReadLeases = null,
+        HasFullIdentity = null,
         Triggers = null,
         Columns = [.. table.Columns.Select(column => column with { Comment = null })],
         Indexes = table.Indexes.RemoveAll(index => !index.IsUnique),
@@ -167,9 +192,9 @@ internal sealed class RowConsequences
     private bool RewritesColumns(TableChange change, Func<string, bool> avoidsRewrite)
     {
         var (before, after) = (change.Before!, change.After);
-        if (ReferenceEquals(before, after) || !after.Placement.IsByCluster) return IsFilled(after);
-        var drops = after.Life.Former.Any(former => former.Value is null && !before.Life.Former.Contains(former));
-        if (!drops && !IsFilled(after)) return false;
+        if (ReferenceEquals(before, after) || !after.Placement.HasConstraints) return IsFilled(after);
+        if (change.DropsLocalExpression) return true;
+        if (!change.DropsColumns && !IsFilled(after)) return false;
         var areConstant = _draft.Fills.All(fill => fill.Key.Table != after.Name || fill.Value is ColumnFill.Computed { IsConstant: true });
         return !areConstant || before.Life.Began == 0 || !avoidsRewrite(before.Life.Table);
     }

@@ -158,10 +158,17 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     public bool IsTemporary(string name) => TemporaryObjects.HasPrefix(name) && Before.InnerSchema(TemporaryObjects.Prefix) is not null;
 
-    public TableDeclaration Table(string name) => Schema.Table(name) ?? throw PgError.NotServed(
-        $"defining \"{name}\" by SQL", "a schema file or an operation created this table, so change it there, and empty it with DELETE");
+    public TableDeclaration Table(string name) => Schema.Table(name) ?? throw NotDeclared(name);
 
     public TableDeclaration TableOfIndex(string index) => TableOfIndex(Schema, index)!;
+
+    private OperationError NotDeclared(string table)
+    {
+        var keepsUnseenRows = stored.Find(new TableName(table)) is { } found && DisplacedTables.SavedFrom(found) is not null;
+        return PgError.NotServed($"defining \"{table}\" by SQL", keepsUnseenRows
+            ? "this table keeps rows that a schema change has not seen, so remove it with the drop_table operation on this node"
+            : "a schema file or an operation created this table, so change it there, and empty it with DELETE");
+    }
 
     /// <summary>A name without quotes is not sought in another case, since a statement must never drop what it has not named.</summary>
     public static ColumnDeclaration Column(TableDeclaration table, PgName name) =>

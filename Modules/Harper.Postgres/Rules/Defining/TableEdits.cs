@@ -94,7 +94,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
         var table = new TableDeclaration(draft.FreeForType(draft.Free(name))) { Placement = draft.Schema.Database.Placement };
         table = TemporaryDefinitions.Marked(draft, table, options);
         var ofTable = options.FindAll(option => option.Name is not (TemporaryDefinitions.OnCommitOption or CounterOption.Name));
-        draft.Put(table = TableOptions.Applied(table, ofTable, isNew: true));
+        draft.Put(table = TableOptions.Applied(table, ofTable, isNew: true, draft.Schema.Database));
         if (draft.Catalog.IsForDump) DumpedOptions.WarnOfDefault(draft, table);
     }
 
@@ -127,7 +127,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
             case PolicyStep policy: new PolicyEdits(draft, name).Apply(policy); break;
             case SetDeferral deferral: _constraints.Defer(deferral); break;
             case SetTriggerMode mode: new TriggerEdits(draft, name).Apply(mode); break;
-            case SetOptions set: draft.Put(TableOptions.Applied(Table, set.Options, isNew: false)); break;
+            case SetOptions set: draft.Put(TableOptions.Applied(Table, set.Options, isNew: false, draft.Schema.Database)); break;
             case Ignored { Column: { } column }: SchemaDraft.Column(Table, column); break;
             case Rename rename: Move(draft.Renamed(name, rename), rename.IsOfSchema); break;
         }

@@ -44,7 +44,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
             return column with { Sequence = SequenceFor(column, sequence) };
         var sequences = new StoredText(value.Text).Sequences.Select(one => one.Token).ToList();
         var draws = PartsOf(value.Term).Count(part => part is PgTerm.Function { Name: "nextval" });
-        RefuseUnstorable(value, "DEFAULT expression", mayDraw: draws == sequences.Count && table.Placement.IsByCluster, isDefault: true);
+        RefuseUnstorable(value, "DEFAULT expression", mayDraw: draws == sequences.Count && table.Placement.HasConstraints, isDefault: true);
         foreach (var token in sequences) draft.Require(PgKind.Sequence, PathOf(token.Value));
         if (PartsOf(value.Term).OfType<PgTerm.Named>().FirstOrDefault() is { } other)
             throw PgError.Of(PgError.NotServedState, "cannot use column reference in DEFAULT expression", other.At);

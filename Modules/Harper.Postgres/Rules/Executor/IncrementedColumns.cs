@@ -1,3 +1,4 @@
+using Harper.Core.Commit;
 using Harper.Core.Constraints;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -23,5 +24,12 @@ internal static class IncrementedColumns
         }
 
         return write with { Value = patch.Build(), HasAdds = hasAdds };
+    }
+
+    /// <summary>Reduces an update to what it has changed in the row that it read. The writer may see a newer row.</summary>
+    public static LocalWrite OnlyChanges(in LocalWrite write, WriteTarget target, in EncodedRecord old)
+    {
+        var patch = EventualUpdates.ChangedColumns(target.Declaration, old, write.Value, target.Shapes);
+        return write with { Value = patch, HasAdds = Counter.HasAdd(patch) };
     }
 }

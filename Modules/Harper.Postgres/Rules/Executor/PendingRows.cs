@@ -122,9 +122,9 @@ internal sealed record PendingRows(ImmutableArray<PendingTable> Tables, Immutabl
     public void Admit(PgTable table)
     {
         if (table.IsTemporary) return;
-        if (Schema is not null && table.Definition.Allows(TableFeature.MixedTransaction)) throw BesideDefinition(table.Name);
+        if (Schema is not null && !table.Definition.HasLocks) throw BesideDefinition(table.Name);
         if ((Schema?.Database ?? First?.Database ?? table.Database) != table.Database) throw TwoDatabases();
-        if (First is not var (_, first)) return;
+        if (First is not var (_, first) || Schema is { Changes.IsEmpty: false }) return;
         var (one, other) = first.Allows(TableFeature.MixedTransaction) ? (table.Definition, first) : (first, table.Definition);
         if (!one.Allows(TableFeature.MixedTransaction) && other.Allows(TableFeature.MixedTransaction))
             throw PgError.Of(PgError.NotServedState, Exclusions.WordsOf(TableFeature.MixedTransaction, one.Name.Value, other.Name.Value));
@@ -134,13 +134,14 @@ internal sealed record PendingRows(ImmutableArray<PendingTable> Tables, Immutabl
     public void AdmitDefinition(DatabaseName database)
     {
         if ((Schema?.Database ?? First?.Database ?? database) != database) throw TwoDatabases();
-        if (First?.Table is { } first && first.Allows(TableFeature.MixedTransaction)) throw BesideDefinition(first.Name.Value);
+        if (First?.Table is { HasLocks: false } first) throw BesideDefinition(first.Name.Value);
     }
 
-    /// <summary>Earlier writes have fired the triggers of their time, so the leader must not take them for writes that missed one.</summary>
-    public PendingRows UnderTriggersOf(TableDeclaration before, TableDeclaration after)
+    /// <summary>Earlier writes have used the triggers and defaults of their time, so the leader must not take them for outdated.</summary>
+    public PendingRows UnderFormOf(TableDeclaration before, TableDeclaration after)
     {
         var (former, form) = (before.FormWithDefaults(), after.FormWithDefaults());
+        if (former == form) return this;
         var writes = Writes.Select(one => one.Write.Table.Value == before.Name && one.Write.Form == former ? (one.Write with { Form = form }, one.Sent) : one);
         return this with { Writes = ImmutableStack.CreateRange(writes.Reverse()) };
     }
@@ -215,7 +216,8 @@ internal sealed record PendingRows(ImmutableArray<PendingTable> Tables, Immutabl
     private static OperationError TwoDatabases() => PgError.NotServed("a transaction that writes to two databases", "commit between them");
 
     private static OperationError BesideDefinition(string table) => PgError.NotServed(
-        $"a transaction that changes a schema and writes to \"{table}\"", "that table is eventually consistent, so commit between them");
+        $"a transaction that changes a schema and writes to \"{table}\"",
+        "that table is eventually consistent, so commit between them, or give it constraints = local");
 
     /// <summary>What few statements change, so that each write need not copy it.</summary>
     private sealed record RareState(

@@ -43,7 +43,6 @@ internal sealed class MaterializedViewEdits(SchemaDraft draft)
         if (written.Parameters > 0) throw PgError.Of(PgError.NotServedState, "materialized views may not be defined using bound parameters");
         var query = new ViewEdits(draft).Declare(MaterializedViews.QueryNameOf(name), written.View with { LocksRows = written.LocksRows });
         var table = TableOptions.Applied(new TableDeclaration(draft.FreeForType(name)) { IsPopulated = written.HasData }, written.Options, isNew: true);
-        if (!table.Placement.IsByCluster) throw PgError.NotServed("an eventually consistent or sharded materialized view");
         draft.Put(table with { Creator = draft.Creator });
         foreach (var column in query.Columns) new ColumnEdits(draft, name).Add(column);
         draft.Put(query);

@@ -112,6 +112,9 @@ internal abstract record PgAlteration
     /// <param name="Column">Null: it is about the whole object.</param>
     public sealed record Ignored(PgName? Column = null) : PgAlteration
     {
+        /// <summary>Set for REPLICA IDENTITY, which matters only to publications.</summary>
+        public bool? HasFullIdentity { get; init; }
+
         /// <summary>The user of OWNER TO, which only a materialized view keeps.</summary>
         public PgName? Owner { get; init; }
     }

@@ -79,8 +79,9 @@ internal sealed class PgCommandParser(PgTokens tokens)
         PgItem Item(string column, string? alias = null) => new(new PgTerm.Named(at, [new(column)]), alias);
     }
 
-    private Set Setting()
+    private PgStatement Setting()
     {
+        if (ImportSnapshot.Parse(tokens) is { } import) return import;
         if (tokens.Take("session", "characteristics", "as", "transaction")) return new Set("SET", IsLocal: false, Modes("default_"));
         tokens.Refuse("transaction snapshot", AdviceForSnapshots, "SET TRANSACTION SNAPSHOT");
         if (tokens.Take("transaction")) return new Set("SET", IsLocal: true, Modes(""));

@@ -41,7 +41,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     };
 
     private PgDefinition? ParseElsewhere() =>
-        PgExtensionParser.Parse(tokens) ?? PolicyParser.Parse(tokens, queries.Terms) ?? new TriggerParser(tokens, queries.Terms).Parse();
+        PgExtensionParser.Parse(tokens) ?? PolicyParser.Parse(tokens, queries.Terms) ?? new TriggerParser(tokens, queries.Terms).Parse()
+        ?? new PublicationParser(tokens, _tables).Parse();
 
     /// <summary>Names the statement up to its kind of object, such as CREATE OR REPLACE FUNCTION.</summary>
     private OperationError Refused()

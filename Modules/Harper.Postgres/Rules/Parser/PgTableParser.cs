@@ -14,7 +14,6 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     private static readonly string[][] Needless =
     [
         ["set", "logged"], ["set", "unlogged"], ["set", "without", "oids"], ["set", "without", "cluster"],
-        ["replica", "identity", "default"], ["replica", "identity", "full"], ["replica", "identity", "nothing"],
     ];
 
     /// <summary>These tune the pages of PostgreSQL's indexes, and change no result.</summary>
@@ -51,11 +50,12 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         if (TriggerParser.Step(tokens) is { } mode) return mode;
         if (Array.Exists(Needless, words => tokens.Take(words))) return new Ignored();
         if (PolicyParser.Switch(tokens) is { } security) return security;
+        if (PublicationParser.ReplicaIdentity(tokens) is { } identity) return identity;
         if (tokens.Take("rename", "constraint")) return new RenameConstraint(tokens.Before("to", tokens.Name()), tokens.Name().Value);
         if (tokens.Take("validate", "constraint")) return new ValidateConstraint(tokens.Name());
         if (tokens.Take("alter", "constraint")) return Deferral(tokens.Name());
         if (tokens.Take("drop", "constraint")) return IfExists(() => new DropConstraint(tokens.Name(), Cascades()));
-        if (tokens.Take("cluster", "on") || tokens.Take("set", "tablespace") || tokens.Take("replica", "identity", "using", "index"))
+        if (tokens.Take("cluster", "on") || tokens.Take("set", "tablespace"))
         {
             tokens.Name();
             return new Ignored();

@@ -39,7 +39,7 @@ internal sealed class PointLookupPlanner(PgLowering statement)
         bool IsColumn(Expression side) => side is Column { Table: [var table] } named && table == alias && named.Name == column;
     }
 
-    /// <summary>Whether no two rows share the values of an index's columns at any time.</summary>
+    /// <summary>Whether no two rows share the values of an index's columns at any time, unless a merge has duplicated them.</summary>
     public static bool IsKey(IndexDeclaration index) =>
         index is { IsUnique: true, IsValid: true, Where: null, Deferral: Deferral.NotDeferrable } && index.Parts.All(part => part.Column is not null);
 
@@ -81,7 +81,10 @@ internal sealed class PointLookupPlanner(PgLowering statement)
         foreach (var index in declared.Indexes.Where(IsKey))
         {
             var parts = index.Parts.Select(part => KeyOf(part.Column!)).OfType<Expression>().ToArray();
-            if (parts.Length == index.Parts.Length && declared.Placement.IsByCluster)
+
+            // Under local constraints each execution first looks for duplicates, so it must know the key before it reads any row.
+            var isUnique = declared.Placement.HasLocalConstraints ? !Array.Exists(parts, part => part is Column) : declared.Placement.IsByCluster;
+            if (parts.Length == index.Parts.Length && isUnique)
                 return new PointSource.UniqueIndex(statement, table, new RowLookup(declared, index.Parts), Array.ConvertAll(parts, Compile));
         }
 

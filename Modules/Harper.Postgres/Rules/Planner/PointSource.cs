@@ -92,27 +92,50 @@ internal abstract class PointSource
         /// <summary>A transaction's snapshot can predate the index, or show a deleted row beside the one that has taken its values.</summary>
         public override bool TryOpen() => Statement.Context is { Locks: not null, Pending.Schema: null } context
             && !(context.Settings.ReadsOneMoment && !context.Pending.Of(Table).Rows.IsEmpty)
-            && ReferenceEquals(context.Host.Scope.ViewWithHiddenRows(Table.Database).Catalog.Find(Table.Definition.Name), Table.Definition);
+            && ReferenceEquals(context.Host.Scope.ViewWithHiddenRows(Table.Database).Catalog.Find(Table.Definition.Name), Table.Definition)
+            && !(Table.Definition.HasLocalConstraints && HasDuplicates());
 
         public override async ValueTask<PointRecord> ReadAsync(object?[] row)
         {
-            var (values, hash) = (new object[Key.Length], index.Parts.GetHashCode());
-            for (var part = 0; part < values.Length; part++)
-            {
-                if (Stored(Key[part](row)) is not { } value) return default;
-                (values[part], hash) = (value, HashCode.Combine(hash, value));
-            }
-
+            if (ValuesOf(row, out var hash) is not { } values) return default;
             if (_hints.Find(hash) is { } hint)
             {
                 var likely = await ReadAsync(row, hint).ConfigureAwait(false);
                 if (likely.Exists && Has(likely.Record, values)) return likely;
             }
 
-            var encoded = Array.ConvertAll(values, value => new ReadOnlyMemory<byte>(SqlCodec.Encode(value).ToArray()));
-            if (Statement.Context.Locks!.FindUnique(Statement.Context, Table, index, encoded) is not { Exists: true } found) return default;
+            if (Find(values).FirstOrDefault() is not { Exists: true } found) return default;
             _hints.Add(hash, Table.ValueOf(found.Record, Table.Definition.PrimaryKey));
             return Fill(row, Table, found.Record, found.StoredKey) with { Version = found.Version };
+        }
+
+        /// <summary>Leaves a hint, so that the read needs no second index seek.</summary>
+        private bool HasDuplicates()
+        {
+            if (ValuesOf([], out var hash) is not { } values) return false;
+            var found = Find(values).Take(2).ToList();
+            if (found is [var only]) _hints.Add(hash, Table.ValueOf(only.Record, Table.Definition.PrimaryKey));
+            return found.Count > 1;
+        }
+
+        /// <summary>Null if no stored row can have the key.</summary>
+        private object[]? ValuesOf(object?[] row, out int hash)
+        {
+            var values = new object[Key.Length];
+            hash = index.Parts.GetHashCode();
+            for (var part = 0; part < values.Length; part++)
+            {
+                if (Stored(Key[part](row)) is not { } value) return null;
+                (values[part], hash) = (value, HashCode.Combine(hash, value));
+            }
+
+            return values;
+        }
+
+        private IEnumerable<PointRecord> Find(object[] values)
+        {
+            var encoded = Array.ConvertAll(values, value => new ReadOnlyMemory<byte>(SqlCodec.Encode(value).ToArray()));
+            return Statement.Context.Locks!.FindUnique(Statement.Context, Table, index, encoded);
         }
 
         private bool Has(EncodedRecord record, object[] values)

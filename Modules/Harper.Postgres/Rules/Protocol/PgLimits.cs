@@ -3,6 +3,9 @@ namespace Harper.Core.Postgres;
 /// <summary>The bounds of one connection. docs/reference/limits.md lists them.</summary>
 internal sealed record PgLimits
 {
+    /// <summary>For each database.</summary>
+    public const int ReplicationSlots = 100;
+
     /// <summary>Of a message before the log-in, which may hold a token.</summary>
     public const int GreetingBytes = 16 << 10;
 

@@ -162,7 +162,7 @@ internal class PgReplies
         }
     }
 
-    private static ByteBuilder Text(ByteBuilder to, string text)
+    public static ByteBuilder Text(ByteBuilder to, string text)
     {
         Encoding.UTF8.GetBytes(text.Replace('\0', '\uFFFD'), to);
         return to.Byte(0);
@@ -171,13 +171,13 @@ internal class PgReplies
     private ByteBuilder Notice(char kind, string severity, string state, string message) =>
         ((string[])["S" + severity, "V" + severity, "C" + state, "M" + message]).Aggregate(Begin(kind), Text);
 
-    private ByteBuilder Begin(char kind)
+    public ByteBuilder Begin(char kind)
     {
         _bytes.Truncate(_whole);
         return _bytes.Byte((byte)kind).UInt32(0);
     }
 
-    private void End(ByteBuilder to)
+    public void End(ByteBuilder to)
     {
         to.SetUInt32(_whole + 1, (uint)(to.Length - _whole - 1));
         _whole = to.Length;

@@ -9,6 +9,8 @@ namespace Harper.Core.Sql.Postgres;
 internal static class SharedErrors
 {
     private const string NoLeader = "The cluster cannot decide now";
+    private const string Behind = "has not received all that the cluster has decided";
+    private const string SchemaChanges = "Schema changes need the quorum too, even for eventually consistent tables.";
     private const string LocalReads = "To read this node's possibly stale data meanwhile, run SET harper.read = local.";
 
     private static readonly (string Shared, string Plain)[] Phrases =
@@ -49,6 +51,7 @@ internal static class SharedErrors
         var message = shared;
         foreach (var phrase in Phrases) message = message.Replace(phrase.Shared, phrase.Plain, StringComparison.Ordinal);
         var hint = MessageHints.RemedyFor(shared) ?? MessageHints.For(message);
-        return (message, shared.Contains(NoLeader, StringComparison.Ordinal) ? $"{hint} {LocalReads}" : hint);
+        if (shared.Contains(NoLeader, StringComparison.Ordinal)) return (message, $"{hint} {SchemaChanges} {LocalReads}");
+        return (message, shared.Contains(Behind, StringComparison.Ordinal) ? $"{hint} {LocalReads}" : hint);
     }
 }

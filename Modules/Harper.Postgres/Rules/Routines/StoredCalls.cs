@@ -6,6 +6,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Keeps the functions in checks, indexes and generated columns computable by a database's writer, which has no session.</summary>
 internal static class StoredCalls
 {
+    private const string DropColumnFirst = "each node computes it after a merge, so drop the column, and add it again afterwards";
+
     /// <inheritdoc cref="IndexDeclaration.Routines"/>
     public static IndexDeclaration WithRoutines(IndexDeclaration index, SchemaDraft draft)
     {
@@ -40,6 +42,8 @@ internal static class StoredCalls
     public static void CheckChange(SchemaDraft draft, RoutineDeclaration old, RoutineDeclaration routine)
     {
         if (HasSameResults(old, routine)) return;
+        if (MergedCalls(draft).FirstOrDefault(call => call.Routine.Id == old.Id) is { } merged)
+            throw PgError.NotServed($"changing {old.Name} while {merged.Caller} uses it", DropColumnFirst);
         foreach (var table in draft.Schema.UsersOfRoutine(old.Id).OfType<TableDeclaration>())
         {
             if (table.Indexes.FirstOrDefault(index => index.Routines?.Any(one => one.Id == old.Id) == true) is { } index)
@@ -50,22 +54,38 @@ internal static class StoredCalls
         }
     }
 
-    /// <summary>A body calls other functions by name, so a rename or a new overload could change what an index should contain.</summary>
+    /// <summary>A body calls other functions by name, so a rename or a new overload could change what an index or a generated column should contain.</summary>
     public static void CheckNameIsUnused(SchemaDraft draft, string name)
     {
         var callers =
             from routine in draft.Schema.Routines
             from table in draft.Schema.UsersOfRoutine(routine.Id).OfType<TableDeclaration>()
             from index in table.Indexes
-            where !routine.HasStandardBody && index.Routines?.Any(one => one.Id == routine.Id) == true
-            from statement in draft.Catalog.Settings.Languages.StatementsOf(routine) ?? []
-            where statement.Calls.Exists(call => call.Path is { } path && MayMean(path))
+            where index.Routines?.Any(one => one.Id == routine.Id) == true && CallsByName(routine)
             select index.Name;
         if (callers.FirstOrDefault() is { } first)
             throw PgError.NotServed($"renaming or overloading {name} while index \"{first}\" calls it", "drop the index, and create it again afterwards");
+        if (MergedCalls(draft).FirstOrDefault(call => CallsByName(call.Routine)) is { } merged)
+            throw PgError.NotServed($"renaming or overloading {name} while {merged.Caller} calls it", DropColumnFirst);
+
+        bool CallsByName(RoutineDeclaration routine) => !routine.HasStandardBody && (draft.Catalog.Settings.Languages.StatementsOf(routine) ?? [])
+            .Any(statement => statement.Calls.Exists(call => call.Path is { } path && MayMean(path)));
 
         bool MayMean(PgName[] path) => draft.Catalog.SchemasOf(path).Any(home => home.Stored(path[^1]).Value == name);
     }
+
+    /// <summary>
+    /// The routines that generated columns of tables with local constraints reach before the statement. A node computes those columns when it merges a
+    /// row (ADR 68), so nodes that merged before and after a change of such a routine would keep different values.
+    /// </summary>
+    public static IEnumerable<MergedCall> MergedCalls(SchemaDraft draft) =>
+        from called in draft.Before.Routines
+        from table in draft.Before.UsersOfRoutine(called.Id).OfType<TableDeclaration>()
+        where table is { StagedAs: null, Placement.HasLocalConstraints: true }
+        from column in table.Columns
+        where RoutineReferences.IdsIn(column.Generated?.Text).Contains(called.Id)
+        from routine in GraphOf(called, draft).Reached
+        select new MergedCall(table.Name, column.Name, routine);
 
     private static IEnumerable<RoutineDeclaration> ReachedBy(IEnumerable<string?> texts, SchemaDraft draft) =>
         texts.SelectMany(RoutineReferences.IdsIn).SelectMany(id => GraphOf(draft.Schema.Routine(id) ?? throw SchemaDraft.TwoDatabases(), draft).Reached);
@@ -76,4 +96,9 @@ internal static class StoredCalls
     private static bool HasSameResults(RoutineDeclaration one, RoutineDeclaration other) =>
         (one.Language, one.SkipsNulls, one.Volatility) == (other.Language, other.SkipsNulls, other.Volatility)
         && one.Settings.SequenceEqual(other.Settings) && one.Parameters.SequenceEqual(other.Parameters) && one.Body.Trim() == other.Body.Trim();
+
+    internal sealed record MergedCall(string Table, string Column, RoutineDeclaration Routine)
+    {
+        public string Caller => $"generated column \"{Column}\" of \"{Table}\"";
+    }
 }

@@ -27,7 +27,7 @@ internal sealed class WriteTarget(PgTable table, DatabaseSchema schema)
     public bool HasHiddenKey { get; } = table.Definition.PrimaryKey == TableDeclaration.HiddenKey;
 
     /// <summary>Whether unique keys and foreign keys are enforced in it.</summary>
-    public bool HasConstraints => Declaration.Placement.IsByCluster;
+    public bool HasConstraints => Declaration.Placement.HasConstraints;
 
     public string Name { get; } = table.Name;
 

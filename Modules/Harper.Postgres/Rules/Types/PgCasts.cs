@@ -155,7 +155,11 @@ internal static class PgCasts
     }
 
     /// <summary>With blanks up to so many characters.</summary>
-    public static string Padded(string text, int length) => text + new string(' ', Math.Max(0, length - text.EnumerateRunes().Count()));
+    public static string Padded(string text, int length)
+    {
+        var characters = text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? text.EnumerateRunes().Count() : text.Length;
+        return text + new string(' ', Math.Max(0, length - characters));
+    }
 
     private static object OfLocal(long local, PgType to, PgZone zone) => to == Timestamptz ? PgTime.Moment(zone.ToMoment(local))
         : PgTime.Value(to == Timestamp ? local : to == Date ? PgTime.Floor(local, TimeUnits.Day) : local - PgTime.Floor(local, TimeUnits.Day));

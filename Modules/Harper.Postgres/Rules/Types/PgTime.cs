@@ -87,6 +87,7 @@ internal static partial class PgTime
 
     public static long Parse(string text, PgType type, PgContext context)
     {
+        if (ParseOutput(text, type) is { } time) return time;
         var (day, clock, zone) = PartsOf(text, type, context);
         return type == PgType.Date ? day : type == PgType.Time ? clock : type == PgType.Timestamp ? day + clock : zone.ToMoment(day + clock);
     }
@@ -106,6 +107,18 @@ internal static partial class PgTime
 
     /// <summary>Such a text means the same on every day and under every DateStyle.</summary>
     public static bool IsIso(string text) => Iso().IsMatch(text);
+
+    /// <summary>Bulk loads mostly have timestamps as PostgreSQL prints them in UTC, which need no regular expression. Null for any other text.</summary>
+    private static long? ParseOutput(ReadOnlySpan<char> text, PgType type)
+    {
+        const int WholeSecondsLength = 19, MaxLength = 26;
+        if (type == PgType.Timestamptz && text.EndsWith("+00", StringComparison.Ordinal)) text = text[..^3];
+        else if (type != PgType.Timestamp) return null;
+        if (text.Length is < WholeSecondsLength or > MaxLength || text[WholeSecondsLength - 3] != ':') return null;
+        var fraction = text[WholeSecondsLength..];
+        var isPlain = fraction.IsEmpty || (fraction is ['.', _, ..] && !fraction[1..].ContainsAnyExceptInRange('0', '9'));
+        return isPlain ? TimeText.Parse(text, TypeFamily.Timestamp) : null;
+    }
 
     /// <summary>Drivers send ISO 8601, which takes one match.</summary>
     private static (long Day, long Clock, PgZone Zone) Spelled(string text, PgType type, PgContext context)

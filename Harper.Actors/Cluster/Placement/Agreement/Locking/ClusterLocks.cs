@@ -42,7 +42,7 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
         try
         {
             if (isWork) lead.NoteWork(view.Settings.Self);
-            return all.Machine?.TryReadIndex(lead, name) is { } index && Has(name, index);
+            return all.Machine?.TermOf(lead).TryReadIndex(name) is { } index && Has(name, index);
         }
         finally
         {
@@ -87,7 +87,7 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
         {
             try
             {
-                var asking = machine.LockAsync(lead, view.Settings.Self, call, cancellation);
+                var asking = machine.TermOf(lead).LockAsync(view.Settings.Self, call, cancellation);
                 return await (asking.IsCompleted ? asking : new(asking.AsTask().WaitAsync(LocalDeadline, Time, cancellation))).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is NotLeadingException or UndecidedException or TimeoutException)

@@ -29,7 +29,7 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
     private long _sweptAt = time.MonotonicMs();
 
     /// <summary>Continues a request that has waited. It is called under a lock, so it must only queue the work.</summary>
-    public Action<IThreadPoolWorkItem> Resume { get; init; } = static work => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+    public Action<IThreadPoolWorkItem> Resume { get; init; } = ResumeOnThreadPool;
 
     public int Waiters
     {
@@ -40,6 +40,8 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
     }
 
     private long NowMs => time.MonotonicMs();
+
+    public static void ResumeOnThreadPool(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
     /// <param name="mayHaveHolders">An earlier leader may have granted locks that other nodes still hold.</param>
     public static LeaderLocks Open(ILeadership lead, TimeProvider time, bool mayHaveHolders)

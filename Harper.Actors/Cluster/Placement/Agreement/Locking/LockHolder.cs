@@ -10,7 +10,7 @@ namespace Harper.Actors.Agreement;
 /// The locks that one session of SQL holds in the cluster (ADR 36). It renews them, and claims them from a new leader. The session calls it from one thread
 /// at a time, beside the renewal.
 /// </summary>
-internal class LockHolder(ILockService service, Guid id)
+internal sealed class LockHolder(ILockService service, Guid id)
 {
     /// <summary>So often a silent session asks, that it finds a new leader while that takes claims.</summary>
     private const int RenewalMs = 300;
@@ -87,7 +87,7 @@ internal class LockHolder(ILockService service, Guid id)
     }
 
     /// <summary>Leaves out duplicates, and what the transaction has.</summary>
-    public virtual ImmutableArray<WantedLock> Missing(ImmutableArray<WantedLock> wanted)
+    public ImmutableArray<WantedLock> Missing(ImmutableArray<WantedLock> wanted)
     {
         lock (_gate)
         {

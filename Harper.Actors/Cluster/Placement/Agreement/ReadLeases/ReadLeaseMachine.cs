@@ -13,7 +13,7 @@ internal sealed class ReadLeaseMachine(AgreedDatabases all) : IAgreedMachine
     {
         var asked = ReadLeaseRequest.Read(request.Span);
         if (all.Databases.Find(asked.Database) is null) throw Refused(asked);
-        return all.Machine!.ReadLeasesOf(lead, asked.Database).AnswerAsync(asked);
+        return all.Machine!.TermOf(lead).CommitsOf(asked.Database).Leases.AnswerAsync(asked);
     }
 
     /// <summary>A hub serves only nodes to which it sends all leased tables of the database.</summary>

@@ -129,15 +129,8 @@ internal sealed class ReadLeaseOptIn(AgreedTables agreed)
 
         async Task<Failure?> AskAsync(NodeName peer)
         {
-            try
-            {
-                await others.CallAsync(peer, request, PeerDeadline, cancellation).ConfigureAwait(false);
-                return null;
-            }
-            catch (PeerCallException failure)
-            {
-                return new Failure(peer, failure);
-            }
+            var (_, failure) = await others.TryCallAsync(peer, request, PeerDeadline, cancellation).ConfigureAwait(false);
+            return failure is null ? null : new Failure(peer, failure);
         }
     }
 

@@ -155,19 +155,31 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
             where entries.Key != table.Self && !AgreedOrigin.Is(entries.Key)
             select FetchAsync(table.Routed, [.. entries], isResumed && entries.Key == first.Stamp.Origin ? _cut.Through : 0, plan);
         var log = new CompletedLog(plan.ByVersion);
-        foreach (var (origin, fetched) in await Task.WhenAll(fetching).ConfigureAwait(false))
+        var heard = new HashSet<NodeName>();
+        foreach (var (origin, fetched, isFirstHand) in await Task.WhenAll(fetching).ConfigureAwait(false))
+        {
             if (fetched is not null) log.Add(origin, fetched);
+            if (isFirstHand) heard.Add(origin);
+        }
+
         stretch = log.Of(stretch, after);
         var cut = log.CutAt > 0 ? (first.Position, log.CutAt, log.LastSent) : default;
         if (filtered.Count == 0) return new Completed(stretch, cut);
 
         var changed = new EdgeRows(plan.Rows!, filtered.ToDictionary(name => name, kept.KeysOf));
         foreach (var entry in stretch.Transactions.Where(entry => IsNews(entry, isFiltered: true))) changed.Note(entry);
+
+        // After a partition, an origin's log can arrive while the origin still counts as away, and the replicas known here lack its changes (rule 53).
+        var writers = heard.Where(changed.AtLeast.ContainsKey).ToHashSet();
         foreach (var name in filtered.Where(name => changed.KeysOf(name).Any())) await kept.ListKeysAsync(_tables[name]).ConfigureAwait(false);
         foreach (var (name, keys) in filtered.SelectMany(name => changed.KeysOf(name).Chunk(KeysAtOnce).Select(keys => (name, keys))))
         {
             var silent = new List<NodeName>();
-            var found = keys.Zip(await ReplicaRows.OfAsync(_tables[name], keys, changed.AtLeast, default, silent).ConfigureAwait(false)).ToList();
+            var found = keys.Zip(await ReplicaRows.OfAsync(_tables[name], keys, changed.AtLeast, default, silent, writers).ConfigureAwait(false)).ToList();
+
+            // The next attempt either gets the rows of such an origin, or withholds its changes.
+            var missed = silent.FindAll(node => writers.Contains(node) && !_tables[name].Routed.HasDelivered(node, changed.AtLeast[node]));
+            if (missed.Count > 0) throw new OperationError(502, $"only {string.Join(", ", missed)} may have the rows of its last writes");
             var own = found.Select(each => each.Second).OfType<Row>().Where(plan.Rows!.Down[name].Matches);
             await RoutedBlobs.BringAsync(_tables[name].Routed, own, default).ConfigureAwait(false);
             foreach (var (key, row) in found) changed.Found(name, key, row);
@@ -180,8 +192,8 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     }
 
     /// <param name="entries">Those of one origin.</param>
-    /// <returns>Without a stretch, this log has all.</returns>
-    private async Task<(NodeName, OriginStretch?)> FetchAsync(RoutedTable routed, List<LoggedTransaction> entries, double sentTo, SendPlan plan)
+    /// <returns>Without a stretch, this log has all. The flag says that the origin itself has answered.</returns>
+    private async Task<(NodeName, OriginStretch?, bool)> FetchAsync(RoutedTable routed, List<LoggedTransaction> entries, double sentTo, SendPlan plan)
     {
         var ((until, origin), logs) = (entries[^1].Stamp, new OriginLogs(routed));
         var question = new OriginQuestion(origin, Math.Max(entries[0].Previous, sentTo), until) { NeedsValues = true, NeedsTimes = true };
@@ -190,9 +202,10 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
 
         // An entry from an earlier layout may be of a replica that has left since. What that wrote to its own share is in no other log.
         var since = routed.Routing?.Since ?? 0;
-        if (!isReplica && entries[0].Position > since && (routed.Table.IsPeer(origin) || entries[0].Previous > since)) return (origin, null);
+        if (!isReplica && entries[0].Position > since && (routed.Table.IsPeer(origin) || entries[0].Previous > since)) return (origin, null, false);
         var asks = isReplica && (isOwed || routed.IsPresent(origin));
         var stretch = asks ? (await logs.HearAsync(origin, question, default).ConfigureAwait(false)).Stretch : null;
+        var isFirstHand = stretch is not null;
         var isShort = !isReplica || stretch is { IsShort: true } || (stretch is { HasMore: false } && stretch.Through < until);
         var isBridged = TakesRelays && routed.Table.Tables?.Membership.Records.Find(routed.Self)?.TermsWith(kept.Peer) is { IsBridge: true };
         if (stretch is null)
@@ -210,7 +223,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
             : isOwed ? new PositionUpdate.Incomplete(origin, until)
             : isBridged ? new PositionUpdate.CopyDue(kept.Peer) : null;
         if (copy is not null) await _owed.StoreAsync([copy]).ConfigureAwait(false);
-        return (origin, stretch);
+        return (origin, stretch, isFirstHand);
     }
 
     private sealed record Completed(LogStretch Stretch, (double Position, double Through, double LastSent) Cut);

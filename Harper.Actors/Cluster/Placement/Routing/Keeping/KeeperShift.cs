@@ -103,6 +103,14 @@ internal sealed class KeeperShift
         if (!_open.IsFull)
         {
             var stretch = _log.Next(_present, notes);
+
+            // The log may have been trimmed since the step began. Passing over the gap would report its rows as delivered.
+            if (IsTrimmed(_log.Followed, mustLook: false))
+            {
+                (_log, _walk) = (null, null);
+                return true;
+            }
+
             await PlaceAsync(path, stretch.Keys, _log.Followed).ConfigureAwait(false);
             foreach (var node in Routing.Layout.Nodes)
                 if (stretch.Through > _log.Followed && node.Name != _routed.Self && !_present.Contains(node.Name)) Owe(node.Name, _log.Followed);

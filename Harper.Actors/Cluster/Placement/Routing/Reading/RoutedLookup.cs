@@ -25,6 +25,9 @@ internal readonly record struct LookupOptions
     /// <summary>So are the members that hold nothing of a key, since a write of theirs may still be a passing row.</summary>
     public bool AsksWriters { get; init; }
 
+    /// <summary>Members that have just answered the caller. They are asked although they may count as away until the next poll.</summary>
+    public IReadOnlySet<NodeName>? Reachable { get; init; }
+
     /// <summary>How long a node may be silent. If it is given, nodes that are away are not asked, and none is asked twice.</summary>
     public TimeSpan? Patience { get; init; }
 
@@ -259,7 +262,8 @@ internal sealed class RoutedLookup
         foreach (var node in silent) _missed[node] = WithMissed(known, node);
     }
 
-    private bool MayAnswer(NodeName node) => _routed.IsPresent(node) || (_layout.IsScattered && _routed.Reunion.IsCrossedBy(_options.AtLeast, node));
+    private bool MayAnswer(NodeName node) => _routed.IsPresent(node) || _options.Reachable?.Contains(node) == true
+        || (_layout.IsScattered && _routed.Reunion.IsCrossedBy(_options.AtLeast, node));
 
     /// <summary>A version that a session has seen is on the nodes that have reached it, and else on its origin.</summary>
     private (bool IsComplete, bool IsFresh) Judge(List<RoutedHeader> headers, Func<List<RoutedHeader>, bool> isComplete, int members) =>

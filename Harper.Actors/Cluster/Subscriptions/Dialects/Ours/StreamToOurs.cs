@@ -74,7 +74,8 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var supplied = RoutedShare.Copied(plan.Filter, view.Catalog, Source.Supplied?.In(view.Catalog).Keys);
         if (_filtered?.Refused(view, stretch, supplied).ToList() is [_, ..] refused) _changes.AppendFiltered(refused, null, view.Catalog, Output.Messages);
         if (Work.Plan.Rows is { } rows) copied = copied.Without(rows.Limited(toEdge: rows.Edge != Source.Self));
-        foreach (var held in stretch.Transactions)
+        var ofPeer = stretch.Deferred?.Where(each => each.Entry.Transaction.Stamp.Origin == Source.Peer) ?? [];
+        foreach (var held in stretch.Transactions.Concat(ofPeer))
         {
             var transaction = held.Entry.Transaction;
             var passing = transaction.Changes.RemoveAll(change =>

@@ -5,7 +5,7 @@ using Harper.Core.Schema;
 namespace Harper.Core.Agreement;
 
 /// <summary>
-/// Tells without a read when a row of a strongly consistent table was last written. Rows share slots by their hash, so an answer may be
+/// Tells without a read when a row of a table with locks was last written. Rows share slots by their hash, so an answer may be
 /// too late, but never too early. The writer notes a batch before storing it, and any thread may ask.
 /// </summary>
 internal sealed class RecentWrites
@@ -31,9 +31,9 @@ internal sealed class RecentWrites
         double? applied = null;
         foreach (var row in rows)
         {
-            if (!row.Table.Definition.IsAgreed) continue;
+            if (!row.Table.Definition.HasLocks) continue;
             applied ??= AgreedOrigin.LatestIn(group.Positions.Through);
-            var version = Math.Max(applied.Value, row.Current?.Latest.Version ?? 0);
+            var version = row.Table.Definition.IsAgreed ? Math.Max(applied.Value, row.Current?.Latest.Version ?? 0) : 0;
             (_slots ??= new Slot[Slots])[IndexOf(row.Table.Definition, StableHash.Of(row.Key.Span))].Raise(commit, version);
         }
 

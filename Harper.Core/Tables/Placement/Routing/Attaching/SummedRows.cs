@@ -75,6 +75,7 @@ internal static class SummedRows
     /// <summary>The row for a node that knows no sums: each counter is set to what it was at its last sum.</summary>
     public static Row AsSet(Row row)
     {
+        if (HasSums(row)) row = row with { Adds = CounterRuns.Summed(row.Adds) };
         foreach (var sums in row.Adds.Where(add => add.IsSum).GroupBy(add => add.Name))
         {
             var (name, at, values) = (sums.Key, sums.Max(sum => sum.Stamp), new RowOverlay(row.Value));

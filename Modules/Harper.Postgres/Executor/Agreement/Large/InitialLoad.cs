@@ -18,6 +18,10 @@ internal static class InitialLoad
         var (transaction, database, target) = (scope.Transaction, scope.Database.Name, HiddenTables.TargetOf(intents.Name));
         if (!Threshold.BufferedWrites.IsExceeded(inserted / MinBuffers, PendingRows.BufferWrites)) return;
 
+        // A publication gets the rows from their resolution.
+        var pendingSchema = transaction.Pending.Schema!.Value.Changes.Over(scope.Database.Engine.Catalog.Schema);
+        if (pendingSchema.Publishes(pendingSchema.Table(target.Value))) return;
+
         // The swap is a schema change, which a caller under a row-level security policy may not commit.
         if (scope.Caller.Rules?.MayLimit(scope.Database.Engine.Catalog) == true) return;
         if (transaction.Pending.Intents!.On(target).Count() > 1 || !IsEmpty()) return;

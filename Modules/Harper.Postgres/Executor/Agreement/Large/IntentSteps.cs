@@ -113,7 +113,9 @@ internal sealed class IntentSteps(PgSession session, PgPrepared prepared, PgTabl
     {
         var (target, stored) = (operation.Target, step.Table.Definition);
         var policy = operation.IsAction ? null : _latest.PolicyOf(stored.Name);
-        var trustsVersions = !_latest.HasCommittedIntents(stored.Name);
+
+        // Until they are resolved, another transaction's committed rows have versions from before its commit.
+        var committed = _latest.CommittedIntents(stored.Name).ToList();
         var (due, keys) = (_due, new HashSet<RecordKey>(rows.Count));
         due.Clear();
         Dictionary<RecordKey, EncodedRecord> outdated = [], withoutValues = [];
@@ -123,7 +125,7 @@ internal sealed class IntentSteps(PgSession session, PgPrepared prepared, PgTabl
         {
             // A join may match a row several times, and only the first match counts.
             var row = rows[consumed];
-            var key = row.Stored.Key ?? target.KeyOf(row.Old!.Value);
+            var key = row.OldKeyIn(target);
             if (!keys.Add(key)) continue;
             var current = _latest.Read(stored, key);
             bytes += IntentWriter.SizeOf(current?.Record);
@@ -138,7 +140,7 @@ internal sealed class IntentSteps(PgSession session, PgPrepared prepared, PgTabl
             if (hasChanged && _latest.HasOwnIntent(stored.Name, key)) continue;
             if (snapshot is not null && snapshot.ReadRow(stored, key)?.Latest.Version != current?.Version) throw PgIsolation.ConcurrentUpdate();
             if (current is not { Record: var before } || policy?.Shows(before) == false) continue;
-            if (hasChanged || (!trustsVersions && _latest.HasCommittedIntent(stored.Name, key))) outdated[key] = before;
+            if (hasChanged || (committed is not [] && _latest.HasIntent(committed, key))) outdated[key] = before;
             else if (row.New is null && operation.Kind == TriggerEvents.Update) withoutValues[key] = before;
             else due.Add(latest);
         }

@@ -74,6 +74,10 @@ internal sealed class LargeChecks(LargeScope scope)
                 {
                     throw PgIsolation.ConcurrentUpdate();
                 }
+                catch (OperationError error) when (snapshot is not null && HasMissedChild(snapshot, latest, change, error.Violation))
+                {
+                    throw PgIsolation.ConcurrentUpdate();
+                }
 
                 await latest.Host.PauseIfDueAsync().ConfigureAwait(false);
             }
@@ -81,6 +85,13 @@ internal sealed class LargeChecks(LargeScope scope)
             return true;
         }).ConfigureAwait(false);
     }
+
+    /// <summary>After DDL, an action finds only the children in the transaction's snapshot. A retry acts on the newer ones too.</summary>
+    private bool HasMissedChild(SqlHost snapshot, LatestRows latest, RowChange parent, Violation? violation) =>
+        violation is { Kind: ViolationKind.HasChildren }
+        && latest.Judge.Of(parent.Table).Children.Exists(reference => reference.Key.Name == violation.Constraint
+            && reference.ActionOn(parent) > ReferentialAction.Restrict
+            && snapshot.Session.HasChanged(scope.Database.Name, reference.Child.Name));
 
     /// <summary>Above READ COMMITTED, a parent must also be in the transaction's snapshot. Null if no parent has changed since.</summary>
     private ConstraintJudge? JudgeOfSnapshot(SqlHost snapshot, LatestRows latest, TableName child)

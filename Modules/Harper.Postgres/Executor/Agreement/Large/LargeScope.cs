@@ -49,14 +49,8 @@ internal sealed record LargeScope(
     }
 
     /// <summary>The transaction's snapshot under its own writes, or null at READ COMMITTED.</summary>
-    public SqlHost? OpenSnapshot()
-    {
-        if (Transaction.Isolation is not { } isolation) return null;
-        var host = TransactionHosts.Open(Parts, Caller, Text, Transaction.Pending);
-        host.Session.Snapshot = isolation.Snapshot.Share();
-        host.Begin(Cancellation);
-        return host;
-    }
+    public SqlHost? OpenSnapshot() =>
+        Transaction.Isolation is { } isolation ? TransactionHosts.Open(Parts, Caller, Text, Transaction.Pending, Cancellation, isolation.Snapshot) : null;
 
     /// <summary>Repeats a step that has written nothing, and gives a violated constraint PostgreSQL's words.</summary>
     public ValueTask<T> RetryAsync<T>(Func<RestartReason?, ValueTask<Attempt<T>>> step) =>

@@ -29,8 +29,7 @@ internal sealed class LatestRows : IDisposable
         Version = scope.Version;
         _scope = scope;
         _own = pending.Intents;
-        Host = TransactionHosts.Open(scope.Parts, scope.Caller, scope.Text, pending);
-        Host.Begin(scope.Cancellation);
+        Host = TransactionHosts.Open(scope.Parts, scope.Caller, scope.Text, pending, scope.Cancellation);
         Context = new PgContext(Host, scope.Transaction.Settings, scope.Transaction.Began)
         {
             Pending = pending,
@@ -78,12 +77,12 @@ internal sealed class LatestRows : IDisposable
     /// <summary>An intent is a complete row, and cannot refer to a text that is stored beside the old one.</summary>
     public EncodedRecord WithTexts(EncodedRecord row) => _view.HasBlobs ? BlobValue.WithTexts(row, _view.ReadContent) : row;
 
-    public bool HasOwnIntent(TableName table, RecordKey key) => _own?.On(table).Any(intents => _view.ReadRow(intents, key) is not null) == true;
+    public bool HasOwnIntent(TableName table, RecordKey key) => _own is not null && HasIntent(_own.On(table), key);
 
-    /// <summary>Until they are resolved, another transaction's committed rows have versions from before its commit.</summary>
-    public bool HasCommittedIntents(TableName table) => CommittedIntents(table).Any();
+    public bool HasIntent(IEnumerable<TableDefinition> intentTables, RecordKey key) => intentTables.Any(intents => _view.ReadRow(intents, key) is not null);
 
-    public bool HasCommittedIntent(TableName table, RecordKey key) => CommittedIntents(table).Any(intents => _view.ReadRow(intents, key) is not null);
+    public IEnumerable<TableDefinition> CommittedIntents(TableName table) =>
+        WriteIntents.On(_view.Catalog, table).Where(intents => WriteIntents.StateOf(intents).IsCommitted);
 
     /// <summary>False if a row has this key, or if it was claimed before. All calls name the same table.</summary>
     public bool TryClaim(TableDefinition table, RecordKey key)
@@ -150,9 +149,6 @@ internal sealed class LatestRows : IDisposable
         var intents = CommittedIntents(table.Name).Concat(_own?.On(table.Name) ?? []);
         return _readers[table.Name] = new NearbyRecords(_view, table, intents);
     }
-
-    private IEnumerable<TableDefinition> CommittedIntents(TableName table) =>
-        WriteIntents.On(_view.Catalog, table).Where(intents => WriteIntents.StateOf(intents).IsCommitted);
 
     /// <summary>Deleted rows count, because a scan might pass millions of them.</summary>
     private RecordKey? NextKey(TableDefinition table, RecordKey key) => WriteIntents.On(_view.Catalog, table.Name).Append(table).Min(source =>

@@ -21,8 +21,7 @@ internal sealed class Overflow(PgSession session, PgPrepared prepared, WriteLowe
     public WriteSteps? StepsFor(int rows, long bytes, long valueBytes)
     {
         var transaction = session.Transaction;
-        if (!LargeTransaction.CanHaveIntents(_table.Definition)) return null;
-        if (_hasIntents ??= transaction.Large.IsAvailable(_table.Database, session.Caller))
+        if (_hasIntents ??= LargeTransaction.CanHaveIntents(_table.Definition) && transaction.Large.IsAvailable(_table.Database, session.Caller))
         {
             if (!PendingRows.ExceedsBuffer(rows, bytes)) return null;
             if (_canStream ??= CanStream()) return new IntentSteps(session, prepared, _table, cancellation);

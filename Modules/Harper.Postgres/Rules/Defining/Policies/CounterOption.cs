@@ -40,6 +40,7 @@ internal static class CounterOption
     {
         if (column.Type is not { IsArray: false, Family: TypeFamily.SmallInt or TypeFamily.Integer or TypeFamily.BigInt or TypeFamily.Numeric })
             return "its type is neither an integer type nor numeric";
+        if (column.Generated is not null) return "it is generated";
         if (column.Name == table.Key) return "it is the primary key";
         var shardKey = table.Placement.Residency is { } rule ? ResidencyRule.Parse(rule).By : null;
         return column.Name == shardKey ? "the table is sharded by it" : null;

@@ -46,7 +46,7 @@ internal static class DumpedOptions
     /// <summary>A dump says nothing of an agreed table, so that it stays equal to PostgreSQL's. Its load cannot tell which tables were agreed.</summary>
     public static void WarnOfDefault(SchemaDraft draft, TableDeclaration table)
     {
-        if (table.Placement.IsByCluster || draft.Schema.Database.Placement.IsByCluster) return;
+        if (table.Placement.HasConstraints || draft.Schema.Database.Placement.IsByCluster) return;
         draft.Notices.Add(("01000", $"\"{table.Name}\" gets the eventual consistency of this database: if it was strongly consistent, "
             + $"make it WITH ({Consistency.Field} = {Consistency.Cluster}) before the load, and load with --data-only"));
     }
@@ -57,6 +57,7 @@ internal static class DumpedOptions
     private static IEnumerable<string> OptionsOf(TableDefinition table)
     {
         if (!table.IsAgreed) yield return $"{Consistency.Field} = eventual";
+        if (table.HasLocalConstraints) yield return TableOptions.LocalConstraints;
         if (table.Residency is { Rule: var rule } && rule != Residency.ResidencyRule.Unset) yield return $"residency = {StoredText.Literal(rule.Json)}";
         if (table.Declaration is { } declared && CounterOption.Written(declared) is { } counters) yield return counters;
         if (table.Declaration is { IsExported: true }) yield return "export = true";

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Agreement;
+using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
@@ -10,13 +11,18 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Reads where a table is to lie, and refuses what a table cannot keep whose writes the cluster does not decide.</summary>
 internal static class TableOptions
 {
-    private const string Residency = "residency", Export = "export", OfDatabase = "harper.";
+    public const string LocalConstraints = $"{Constraints} = {Local}";
+
+    private const string Constraints = "constraints", Local = "local", Residency = "residency", Export = "export", OfDatabase = "harper.";
 
     /// <summary>PostgreSQL's own options steer how it fills and cleans its files.</summary>
     private static readonly string[] OfFiles = ["fillfactor", "autovacuum_", "toast", "vacuum_", "parallel_workers", "log_autovacuum_", "oids"];
 
-    public static TableDeclaration Applied(TableDeclaration table, List<PgOption> options, bool isNew)
+    /// <param name="database">A table that becomes eventually consistent takes its constraints option from there.</param>
+    public static TableDeclaration Applied(TableDeclaration table, List<PgOption> options, bool isNew, DatabaseDeclaration? database = null)
     {
+        var before = table.Placement;
+        if (before.IsByCluster) table = table with { Placement = before with { LocalConstraints = database?.Placement.LocalConstraints } };
         if (options.Exists(option => option is { Name: "oids", Value: { } value } && PgText.Truth(value)))
             throw PgError.Of(PgError.NotServedState, "tables declared WITH OIDS are not supported");
         foreach (var (name, value) in options.Where(option => !Array.Exists(OfFiles, own => option.Name.StartsWith(own, StringComparison.Ordinal))))
@@ -24,18 +30,22 @@ internal static class TableOptions
             table = name == Export ? table with { IsExported = value is not null && PgText.Truth(value) }
                 : name == ReadLeaseOption.Field ? table with { ReadLeases = value is null ? null : PgText.Truth(value) }
                 : name == CounterOption.Name ? CounterOption.Applied(table, value)
-                : name is not (Consistency.Field or Residency) ? throw PgError.BadArgument($"unrecognized parameter \"{SqlText.Short(name)}\"")
-                : isNew ? table with { Placement = With(table.Placement, name, value) }
+                : name is not (Consistency.Field or Residency or Constraints) ? throw PgError.BadArgument($"unrecognized parameter \"{SqlText.Short(name)}\"")
+                : isNew || (name != Residency && before.Residency is null) ? table with { Placement = With(table.Placement, name, value) }
                 : throw PgError.NotServed($"changing the {name} of a table", "create another one, and fill it with INSERT");
         }
 
-        return table;
+        if (table.Placement.HasLocalConstraints) return table;
+        if (options.Exists(option => option is { Name: Constraints, Value: Local }))
+            throw PgError.BadArgument($"{LocalConstraints} needs {Consistency.Field} = {Consistency.Eventual}, and a table that is not sharded");
+        if (!isNew && table.Placement.IsByCluster && !before.IsByCluster) table = CounterOption.Applied(table, list: null);
+        return table with { Placement = table.Placement with { LocalConstraints = null } };
     }
 
     /// <summary>The placement options of ALTER DATABASE SET hold for the tables that are made afterwards.</summary>
     public static DatabaseDeclaration Applied(DatabaseDeclaration database, PgOption option) =>
         option.Name == OfDatabase + ReadLeaseOption.Field ? database with { ReadLeases = option.Value is null ? null : PgText.Truth(option.Value) }
-        : option.Name is OfDatabase + Consistency.Field or OfDatabase + Residency
+        : option.Name is OfDatabase + Consistency.Field or OfDatabase + Residency or OfDatabase + Constraints
             ? database with { Placement = With(database.Placement, option.Name[OfDatabase.Length..], option.Value) }
             : throw PgError.NotServed($"ALTER DATABASE SET {SqlText.Short(option.Name)}", "set it in the connection");
 
@@ -46,12 +56,22 @@ internal static class TableOptions
     /// <param name="isRewritten">Its rows would have to be written again.</param>
     public static void RefuseWhatCannotHold(DatabaseSchema schema, TableDeclaration? before, TableDeclaration table, bool isRewritten)
     {
-        if (table.ForeignKeys.FirstOrDefault(key => !schema.Table(key.Table)!.Placement.IsByCluster) is { } toOrdinary)
-            throw Refused("a foreign key to", toOrdinary.Table);
+        foreach (var key in table.ForeignKeys.Except(before?.ForeignKeys ?? []))
+        {
+            var parent = schema.Table(key.Table)!;
+            if (!parent.Placement.HasConstraints) throw Refused("a foreign key to", parent.Name);
+            if (table.Placement.HasConstraints && table.Placement != parent.Placement)
+                throw PgError.NotServed($"a foreign key from \"{table.Name}\" to \"{parent.Name}\"", "give both tables the same consistency");
+        }
+
         CounterOption.RefuseInvalid(table);
         if (table.Placement.IsByCluster) return;
+        if (table.IsMaterializedView) throw PgError.NotServed("an eventually consistent or sharded materialized view");
+        if (table.ReadLeases == true) throw Refused("read leases for", table.Name, canBeLocal: false);
+        if (table.Placement.HasLocalConstraints) return;
+        // A merge would combine the inputs of two nodes with the result of one.
+        if (table.HasGenerated) throw Refused("a generated column in", table.Name);
         if (table.Triggers is not null) throw Refused("a trigger on", table.Name);
-        if (table.ReadLeases == true) throw Refused("read leases for", table.Name);
         if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table.Name);
         if (table.Columns.Any(column => column.MayDraw))
             throw Refused("a serial or an identity in", table.Name);
@@ -61,8 +81,7 @@ internal static class TableOptions
 
         // Two nodes may each change one column rightly, and their changes are merged.
         if (table.Checks.Any(check => check.Condition.Columns.Length > 1)) throw Refused("a CHECK of several columns in", table.Name);
-        if (table.Columns.Any(column => column.Generated is not null)) throw Refused("a generated column in", table.Name);
-        if (before is null or { Life.Began: 0 }) return;
+        if (before is null or { Life.Began: 0 } || before.Placement != table.Placement) return;
         if (isRewritten) throw Refused("a change that rewrites the rows of", table.Name);
 
         // A node that is away goes on taking rows by the rules that it knows.
@@ -77,22 +96,40 @@ internal static class TableOptions
     {
         foreach (var old in draft.OldNames.Values)
         {
-            if (draft.Before.Table(old) is not { Placement.IsByCluster: false, Life.Began: > 0 }) continue;
+            if (draft.Before.Table(old) is not { Placement.HasConstraints: false, Life.Began: > 0 }) continue;
             throw PgError.NotServed(
                 $"renaming the eventually consistent table \"{old}\"",
                 "a partitioned node may still write to the old name, so create a view with the new name instead");
         }
     }
 
-    private static OperationError Refused(string what, string table) => PgError.NotServed(
+    /// <summary>Earlier releases would ignore constraints and fences, and Harper nodes receive no SQL tables.</summary>
+    public static void RefuseOtherReleases(ClusterVersion? cluster, RowConsequences rows)
+    {
+        var feature = rows.AddsLocalConstraints ? LocalConstraints : "changing the consistency of a table";
+        if (rows.AddsLocalConstraints && cluster?.Running(ClusterVersion.NodeJs).ToList() is [_, ..] harper)
+            throw PgError.NotServed($"{feature} beside the Harper node {string.Join(", ", harper)}", "replace or remove it first");
+        if (cluster is null || cluster.IsAtLeast(ClusterVersion.V050)) return;
+        var older = string.Join(", ", cluster.Before(ClusterVersion.V050).Concat(cluster.Unknown));
+        throw PgError.NotServed($"{feature} while {older} may run a release before 0.5.0", "upgrade and connect all nodes");
+    }
+
+    private static OperationError Refused(string what, string table, bool canBeLocal = true) => PgError.NotServed(
         $"{what} the table \"{table}\"",
-        $"the table is eventually consistent, and this needs a table created WITH ({Consistency.Field} = '{Consistency.Cluster}')");
+        $"the table is eventually consistent, and this needs a table created WITH ({Consistency.Field} = '{Consistency.Cluster}')"
+        + (canBeLocal ? $", or WITH ({LocalConstraints}), which each node checks against its own rows" : ""));
 
     private static TablePlacement With(TablePlacement placement, string option, string? value)
     {
-        if (option == Residency) return value is null ? placement with { Residency = null } : new TablePlacement(IsByCluster: false, RuleOf(value));
-        return (Consistency.IsCluster(value ?? Consistency.Cluster) ?? throw PgError.BadArgument(Consistency.Choice)) ? TablePlacement.Agreed
-            : placement with { IsByCluster = false };
+        if (option == Constraints)
+        {
+            if (value is not (null or Local or Consistency.Cluster)) throw PgError.BadArgument($"'{Constraints}' must be '{Local}' or '{Consistency.Cluster}'");
+            return placement with { LocalConstraints = value == Local ? true : null };
+        }
+
+        if (option == Residency) return value is null ? placement with { Residency = null } : placement with { IsByCluster = false, Residency = RuleOf(value) };
+        var isByCluster = Consistency.IsCluster(value ?? Consistency.Cluster) ?? throw PgError.BadArgument(Consistency.Choice);
+        return placement with { IsByCluster = isByCluster, Residency = isByCluster ? null : placement.Residency };
     }
 
     private static string RuleOf(string json)

@@ -1,0 +1,127 @@
+using Harper.Core.Commit;
+using Harper.Core.Edges;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Memory;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+using Xunit;
+
+namespace Harper.Tests.Edges;
+
+/// <summary>An edge keeps a row that leaves its filter if the row has a write that no hub has received (rules 49, 50).</summary>
+public sealed class EdgeLocalWriteSpecs
+{
+    private const double Now = 1_764_000_000_000;
+
+    private static readonly NodeName Hub = new("hub"), Edge = new("edge");
+    private static readonly TableName Table = new("t");
+    private static readonly RecordKey Key = KeyCodec.FromNumber(1);
+
+    /// <summary>The edge receives the rows of its store, but sends only those that are open.</summary>
+    private static readonly RowFilter Filter = new(Edge, [new(Table, new("store", ["1"]))], [new(Table, new("open", ["1"]))]);
+
+    private readonly DatabaseEngine _edge = DatabaseEngine.Open(new MemoryStore(), DatabaseName.Data, Edge, EngineSettings.Default, Now - 1000, Guid.NewGuid);
+
+    public EdgeLocalWriteSpecs()
+    {
+        var table = new TableSpec(Table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]);
+        _edge.Commit([new CommitRequest.Schema([new SchemaEdit.CreateTable(table)])], Now - 1000);
+        _edge.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, Filter)])], Now - 1000);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_write_that_was_not_sent_should_keep_its_row(bool byCopy)
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        Write([7]);
+        Remove(byCopy);
+        Assert.Equal("n=7 open=0 store=1", Text());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_write_that_was_not_sent_should_keep_its_row_after_the_hub_has_made_the_row_match_the_sending_filter(bool byCopy)
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        Write([7]);
+        Receive(Now + 10, ChangeKind.Patch, Value("open", [1]));
+        Remove(byCopy);
+        Assert.Equal("n=7 open=1 store=1", Text());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_settled_increment_that_was_not_sent_should_keep_its_row(bool byCopy)
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        Write(Counter.EncodeAdd(7));
+        _edge.Commit([new CommitRequest.Settle(Now + 10)], Now + 20);
+        Remove(byCopy);
+        Assert.Equal("n=7 open=0 store=1", Text());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_write_that_was_sent_should_not_keep_its_row(bool byCopy)
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 1));
+        Write([7]);
+        Receive(Now + 10, ChangeKind.Patch, Value("open", [0]));
+        Remove(byCopy);
+        Assert.Equal("", Text());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_write_that_the_hub_has_overwritten_should_not_keep_its_row(bool byCopy)
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        Write([7]);
+        Receive(Now + 10, ChangeKind.Patch, Value("n", [8]));
+        Remove(byCopy);
+        Assert.Equal("", Text());
+    }
+
+    private static EncodedRecord Order(byte open) => new(new Shape(["store", "open"]), new byte[] { 1, open });
+
+    private static EncodedRecord Value(string name, byte[] value) => new(new Shape([name]), value);
+
+    private void Receive(double version, ChangeKind kind, EncodedRecord value)
+    {
+        var transaction = new Transaction(new Stamp(version, Hub), null, [new Change(Table, Key, kind, value)]);
+        var request = new CommitRequest.Remote(transaction, 0, Hub, false, null) { Rows = Filter };
+        Assert.IsType<CommitResult.Applied>(_edge.Commit([request], Now).Results[0]);
+    }
+
+    private void Write(byte[] n)
+    {
+        var request = new CommitRequest.Local([new LocalWrite(Table, Key, WriteMode.Patch, Value("n", n))], null);
+        Assert.IsType<CommitResult.Written>(_edge.Commit([request], Now).Results[0]);
+    }
+
+    /// <summary>The hub has given the row to another store, and its vector has passed all writes of the edge.</summary>
+    private void Remove(bool byCopy)
+    {
+        const double Later = Now + 100;
+        var leaving = new FilteredChange(new CopiedChange(RowSifting.StubOf(Table, Key).Change, new Stamp(Later, Hub)), Leaves: true);
+        var sweep = new RowSweep(new RowRange(Table, null, null, Ends: true), [new(Hub, Later), new(Edge, Later)], Later, IsGiven: true, []);
+        var request = byCopy ? new CommitRequest.FilteredRows(Filter, Hub, [], sweep) : new CommitRequest.FilteredRows(Filter, Hub, [leaving], null);
+        Assert.IsType<CommitResult.Applied>(_edge.Commit([request], Later).Results[0]);
+    }
+
+    private string Text()
+    {
+        using var view = _edge.OpenView(Now + 100);
+        var row = view.ReadRow(view.Catalog.Find(Table)!, Key);
+        return row is { HasValues: true } ? Support.Records.Text(Counter.Visible(row)) : "";
+    }
+}

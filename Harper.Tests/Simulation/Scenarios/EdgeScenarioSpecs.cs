@@ -1,0 +1,59 @@
+using Harper.Core.Commit;
+using Harper.Core.Transactions;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Simulation;
+
+/// <summary>Cases of edges that need an exact order of events (rules 25 and 50).</summary>
+[Slow]
+public sealed class EdgeScenarioSpecs
+{
+    [Fact]
+    public void An_edge_should_return_a_delete_that_its_hub_has_lost() =>
+        Scenario.Run(Feature.Edges | Feature.DiskRollback, 4, (_, cluster) =>
+        {
+            var (hub, edge) = (cluster.Nodes[0], cluster.Nodes[^1]);
+            var ledger = new RowLedger(new("stock"));
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, edge.Index % EdgeWorkload.Stores));
+            ledger.Send(hub, [put]);
+            cluster.Pass(3000);
+            var disk = hub.Backup();
+            cluster.Isolate(hub);
+            cluster.Mend(hub, edge);
+            cluster.Mend(edge, hub);
+            cluster.Pass(30_000);
+            ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
+            cluster.Until("the edge has the delete", () => RowText.Stored(edge, ledger.Table, put.Key) is { Alive: false });
+
+            cluster.Restart(hub, () => hub.SetBack(disk));
+
+            Recovery.Run(cluster);
+            Assert.All(cluster.Nodes, node => Assert.Null(ledger.FindDifference(node)));
+        });
+
+    /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>
+    [Fact]
+    public void An_edge_that_has_missed_a_delete_should_not_bring_its_row_back_through_a_repaired_hub() =>
+        Scenario.Run(Feature.Edges | Feature.Purge | Feature.Corruption, 8, (history, cluster) =>
+        {
+            var (hub, edge) = (cluster.Nodes[0], cluster.Nodes[^1]);
+            var ledger = new RowLedger(new("stock"));
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, edge.Index % EdgeWorkload.Stores));
+            ledger.Send(edge, [put]);
+            cluster.Pass(3000);
+            cluster.Isolate(edge);
+            ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
+            for (var round = 0; round < 3; round++) history.Run(new Step(StepKind.Purge, round));
+            cluster.Nodes.ForEach(node => node.Commit(new CommitRequest.TrimLog(node.Engine.Positions.Head)));
+            while (RowText.Stored(hub, ledger.Table, put.Key) is not null) cluster.Restart(hub, () => hub.Corrupt(crashes: false));
+
+            cluster.Isolate(hub);
+            cluster.Mend(hub, edge);
+            cluster.Mend(edge, hub);
+            cluster.Until("the hub has the edge's row", () => RowText.Stored(hub, ledger.Table, put.Key) is { Alive: true });
+            for (var round = 0; round < 3; round++) history.Run(new Step(StepKind.Purge, round));
+            Recovery.Run(cluster);
+            Assert.All(cluster.Nodes, node => Assert.Null(ledger.FindDifference(node)));
+        });
+}

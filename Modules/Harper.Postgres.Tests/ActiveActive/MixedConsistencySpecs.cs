@@ -1,0 +1,60 @@
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Postgres.Sites;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>An active-active database that also has strongly consistent tables.</summary>
+[Slow]
+public sealed class MixedConsistencySpecs(Sites sites) : IClassFixture<Sites>
+{
+    [Fact]
+    public async Task Only_what_may_read_a_strongly_consistent_table_should_ask_the_leader()
+    {
+        await RunAsync(
+            sites.Office, "CREATE TABLE ledger (n int) WITH (consistency = cluster); CREATE TABLE item (id serial); CREATE VIEW listed AS TABLE item",
+            "CREATE FUNCTION items() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM item'");
+        var locks = sites.Shop.Running.Data!.Writes.Agreed!.Locks;
+        var requests = locks.Requests;
+
+        await sites.PartitionedAsync(() => RunAsync(
+            sites.Shop, "INSERT INTO item DEFAULT VALUES", "SELECT items(), nextval('item_id_seq') FROM listed, pg_class", "LISTEN sold",
+            "BEGIN; LOCK item; DO $$ BEGIN DELETE FROM item; END $$; COMMIT", "CREATE TEMP TABLE basket (id int)",
+            "SET harper.read = local", "BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE item; COMMIT"));
+
+        Assert.Equal(requests, locks.Requests);
+        await RunAsync(
+            sites.Office, "CREATE FUNCTION entries() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM ledger'", "INSERT INTO ledger VALUES (1)");
+        Assert.Equal("1; SELECT 1", await AskAsync(sites.Shop, "SELECT entries()"));
+    }
+
+    [Fact]
+    public async Task DDL_that_has_waited_for_a_conversion_should_hold_the_lock_of_the_leader()
+    {
+        await RunAsync(sites.Office, "CREATE TABLE moving (n int)");
+        using PgProbe first = await PgProbe.LogInAsync(sites.Office.Address), second = await PgProbe.LogInAsync(sites.Office.Address);
+        await RunAsync(first, "BEGIN; ALTER TABLE moving SET (consistency = cluster)");
+        var renaming = RunAsync(second, "BEGIN; ALTER TABLE moving RENAME n TO m");
+        await Wait.UntilAsync(() => sites.Office.Running.Data!.Writes.Agreed!.LockWaiters > 0, "the rename waits");
+
+        await RunAsync(first, "COMMIT");
+        await renaming;
+
+        Assert.Contains("error 55P03", await AskAsync(sites.Shop, "BEGIN; LOCK moving NOWAIT"));
+    }
+
+    [Fact]
+    public async Task A_deadlock_between_local_locks_and_those_of_the_leader_should_end()
+    {
+        await RunAsync(sites.Office, "CREATE TABLE account (n int) WITH (consistency = cluster); CREATE TABLE cart (n int)");
+        using PgProbe first = await PgProbe.LogInAsync(sites.Shop.Address), second = await PgProbe.LogInAsync(sites.Shop.Address);
+        await RunAsync(first, "BEGIN; LOCK account");
+        await RunAsync(second, "BEGIN; LOCK cart");
+
+        var survivor = RunAsync(second, "LOCK account", "COMMIT");
+
+        Assert.StartsWith("error 40P01", await first.AskAsync("LOCK cart"));
+        await RunAsync(first, "ROLLBACK");
+        await survivor;
+    }
+}
