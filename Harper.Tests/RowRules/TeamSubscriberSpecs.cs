@@ -109,7 +109,12 @@ public sealed class TeamSubscriberSpecs(Teams teams)
         await InviteAsync();
         Assert.Equal(topic, (await first.HearAsync()).Topic);
         await teams.DeleteAsync("Member", teamId);
-        Assert.Equal([$"{topic} null"], await first.HearAsync(1));
+
+        // The row can arrive more than once: as a retained record, with the membership, and when its own write is replicated to this node.
+        List<string> heard;
+        do heard = await first.HearAsync(1);
+        while (heard[0] == $$"""{{topic}} {"id":"mq/1","teamId":"{{teamId}}"}""");
+        Assert.Equal([$"{topic} null"], heard);
         await InviteAsync();
         Assert.Equal(topic, (await first.HearAsync()).Topic);
         await first.LeaveAsync();
