@@ -24,6 +24,9 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
     /// <summary>For each savepoint, the number of statements before it.</summary>
     private readonly Stack<int> _savepoints = [];
 
+    /// <summary>Called when the client pauses before it ends its transaction.</summary>
+    public Action? OnPause { get; init; }
+
     public async Task RunAsync()
     {
         transaction.Began = nextEvent();
@@ -62,7 +65,12 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
     private async Task EndAsync(SqlEnding ending)
     {
         // Meanwhile others run into its locks, or change what it has read.
-        if (cluster.Setup.Has(Feature.Swarm) && _chance.Next(3) == 0) await cluster.Calls.WaitAsync(() => false, EndingPauseMs);
+        if (cluster.Setup.Has(Feature.Swarm) && _chance.Next(3) == 0)
+        {
+            OnPause?.Invoke();
+            await cluster.Calls.WaitAsync(() => false, EndingPauseMs);
+        }
+
         if (ending == SqlEnding.Commit) await CommitAsync(new SqlStatement("COMMIT") { Errors = [.. ErrorsOfCommit(), .. transaction.CommitErrors] });
         else if (transaction.Ending == SqlEnding.Disconnect) _connection.Close();
         else await SendAsync(new SqlStatement("ROLLBACK"));

@@ -85,6 +85,15 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
         }
     }
 
+    /// <summary>A write to one of the lists that an open transaction has read or written. Null if it has used none.</summary>
+    public SqlTransaction? ConflictWith(SqlTransaction open)
+    {
+        var keys = open.Done.Select(done => done.Statement).OfType<SqlStatement.OnLists>().SelectMany(statement => statement.Keys).ToArray();
+        if (keys is []) return null;
+        var key = Any(keys);
+        return new SqlTransaction(SqlMode.Autocommit, [Append([key], $"id = {key}")]);
+    }
+
     private bool OneIn(int odds) => Chance.Next(odds) == 0;
 
     private T Any<T>(T[] items) => items[Chance.Next(items.Length)];
@@ -111,6 +120,11 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
             return new($"SELECT id, items FROM lists WHERE {condition} FOR {clause}", keys, Locks: true) { Errors = clause == "UPDATE NOWAIT" ? Busy : [] };
         }
 
+        return Append(keys, condition);
+    }
+
+    private SqlStatement.OnLists Append(int[] keys, string condition)
+    {
         var value = ++_appends;
         var text = OneIn(2) ? $"UPDATE lists SET items = items || ' {value}' WHERE {condition}"
             : keys is [var only] ? $"INSERT INTO lists (id, items) VALUES ({only}, ' {value}') {Upsert}"

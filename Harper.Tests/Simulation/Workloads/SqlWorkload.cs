@@ -10,6 +10,7 @@ namespace Harper.Tests.Simulation;
 internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
 {
     private readonly int _mostClients = cluster.Setup.Vary("SQL clients", 6, 6, 12);
+    private readonly bool _provokesConflicts = cluster.Setup.Vary("SQL conflicts", false, true, true);
     private readonly Dictionary<SimulatedNode, SimulatedServer> _servers = [];
     private readonly List<SqlTransaction> _history = [], _running = [];
     private readonly Dictionary<SimulatedNode, DatabaseCatalog> _examined = [];
@@ -107,7 +108,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
             if (AnyNode(each => Serves(each) && each.Engine.Catalog.Find(new TableName("lists")) is not null) is not { } node) break;
             var transaction = generate();
             texts.Add($"on {node}: {transaction}");
-            Cluster.Calls.Watch(RunAsync(node, transaction));
+            Cluster.Calls.Watch(RunAsync(node, transaction, () => ProvokeConflict(transaction)));
         }
 
         return texts is [] ? null : string.Join("\n  ", texts);
@@ -127,19 +128,25 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
     public SimulatedServer ServerOn(SimulatedNode node) => _servers.GetValueOrDefault(node) ?? (_servers[node] = new SimulatedServer(Cluster, node));
 
     /// <summary>Runs a transaction that the oracles of this workload do not see.</summary>
-    public async Task SendAsync(SimulatedNode node, SqlTransaction transaction)
+    public async Task SendAsync(SimulatedNode node, SqlTransaction transaction, Action? onPause = null)
     {
         _guard.Enter();
         _running.Add(transaction);
-        await new SqlClient(Cluster, ServerOn(node), transaction, () => ++_events).RunAsync();
+        await new SqlClient(Cluster, ServerOn(node), transaction, () => ++_events) { OnPause = onPause }.RunAsync();
         _running.Remove(transaction);
     }
 
-    private async Task RunAsync(SimulatedNode node, SqlTransaction transaction)
+    private async Task RunAsync(SimulatedNode node, SqlTransaction transaction, Action? onPause = null)
     {
-        await SendAsync(node, transaction);
+        await SendAsync(node, transaction, onPause);
         _history.Add(transaction);
         if (transaction.Outcome == TransactionOutcome.Unknown) Cluster.Reach(Branch.SqlOutcomeUnknown);
         if (transaction.Kept.Any(done => done.Statement is SqlStatement.Ddl) && transaction.Mode != SqlMode.Autocommit) Cluster.Reach(Branch.SqlDdlInBlock);
+    }
+
+    /// <summary>By chance alone, a write seldom commits between another transaction's last statement and its commit, and on the same row.</summary>
+    private void ProvokeConflict(SqlTransaction open)
+    {
+        if (_provokesConflicts && _generator.ConflictWith(open) is { } write) Begin(() => write, 1);
     }
 }
