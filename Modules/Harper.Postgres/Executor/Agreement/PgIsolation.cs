@@ -66,8 +66,7 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
     public void Admit(PendingRows pending)
     {
         if (pending.Schema is not var (database, changes) || !changes.Staged.Any()) return;
-        using var session = parts.Data.Open(new Caller(null, SuperUser: false));
-        session.Snapshot = Snapshot.Share();
+        using var session = OpenAtSnapshot(new Caller(null, SuperUser: false));
         if (changes.RewriteSources.FirstOrDefault(table => session.HasChanged(database, new TableName(table))) is { } changed)
             throw PgError.Of("40001", $"could not serialize access due to a concurrent update of the rewritten table \"{changed}\"");
     }
@@ -75,10 +74,9 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
     /// <summary>A rewrite takes in the buffered writes without the conditions that the commit would check, so they are checked before it.</summary>
     public void RefuseOutdatedWrites(DatabaseName database, TableName table, PendingRows pending)
     {
-        var keys = pending.Of(database, table).Forms.Select(form => form.Key).Distinct().ToList();
+        var keys = pending.Of(database, table).LastForms().Select(form => form.Key).ToList();
         if (keys is []) return;
-        using var session = parts.Data.Open(new Caller(null, SuperUser: false));
-        session.Snapshot = Snapshot.Share();
+        using var session = OpenAtSnapshot(new Caller(null, SuperUser: false));
         if (session.HasChanged(database, table, keys)) throw ConcurrentUpdate();
     }
 
@@ -112,8 +110,7 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
     public void RefuseChangedReads(DatabaseName database, TableName table, Caller caller)
     {
         if (!_reads.Tables.TryGetValue((database, table), out var spans)) return;
-        using var session = parts.Data.Open(caller);
-        session.Snapshot = Snapshot.Share();
+        using var session = OpenAtSnapshot(caller);
         if (!session.HasChanged(database, table)) return;
         var handle = parts.Data.Databases.Require(database, 404);
         var then = Snapshot.ViewOf(handle);
@@ -164,6 +161,13 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
     }
 
     public void Dispose() => Snapshot.Dispose();
+
+    private DataSession OpenAtSnapshot(Caller caller)
+    {
+        var session = parts.Data.Open(caller);
+        session.Snapshot = Snapshot.Share();
+        return session;
+    }
 
     private ReadSet? LockedReadsAt(int depth)
     {
