@@ -38,7 +38,7 @@ public sealed class AdminSpecs : HarperTestKit
         var hold = Engines["data"].Hold();
         _ = database.CommitAsync(Write());
         await Engines["data"].EnteredAsync();
-        var commit = await node.Admin.FindAsync("node/databases/data/commit", TimeSpan.FromMilliseconds(200), Cancellation);
+        var commit = await FindSoonAsync(node, "node/databases/data/commit");
         Assert.False(commit!.Answered);
         hold.Set();
         Assert.True((await node.Admin.FindAsync("node/databases/data/commit", Deadline, Cancellation))!.Answered);
@@ -130,6 +130,27 @@ public sealed class AdminSpecs : HarperTestKit
         for (var i = 0; i < 3; i++) actor.Tell("break");
         actor.Tell(Describe.Instance);
         Assert.Equal(3, ExpectMsg<ActorDescription>(cancellationToken: Cancellation).Restarts);
+    }
+
+    /// <summary>Gives the actors 200 ms to answer. On a busy machine the view itself may miss that deadline, and is then asked again.</summary>
+    internal static async Task<ActorTree?> FindSoonAsync(RunningNode node, string path)
+    {
+        ActorTree? found = null;
+        await Wait.UntilAsync(AnswersAsync, "the view answers");
+        return found;
+
+        async Task<bool> AnswersAsync()
+        {
+            try
+            {
+                found = await node.Admin.FindAsync(path, TimeSpan.FromMilliseconds(200), Cancellation);
+                return true;
+            }
+            catch (Harper.Core.Operations.OperationError late) when (late.Status == 503)
+            {
+                return false;
+            }
+        }
     }
 
     private static async Task<long> ReadsAsync(RunningNode node) =>

@@ -177,7 +177,7 @@ public sealed class CommitActorSpecs : HarperTestKit
     }
 
     private static async Task<string?> StateAsync(RunningNode node, string path) =>
-        (await node.Admin.FindAsync(path, TimeSpan.FromMilliseconds(200), TestContext.Current.CancellationToken))?.State;
+        (await AdminSpecs.FindSoonAsync(node, path))?.State;
 
     private async Task<(IDatabaseHandle Database, ScriptedEngine Engine)> OpenAsync(NodeSettings? settings = null)
     {

@@ -25,7 +25,7 @@ public sealed class SessionCoordinatorSpecs : HarperTestKit
         await ExpectMsgAsync<SendingEvent.SourcesChanged>(cancellationToken: TestContext.Current.CancellationToken);
 
         coordinator.Tell(new SessionProtocol.Join(DatabaseName.Data, Peer, Receives: false), TestActor);
-        await FishForMessageAsync(message => message is SendingEvent.SchemaChanged { Database: var database } && database == DatabaseName.Data, TimeSpan.FromSeconds(10));
+        await FishForMessageAsync(message => message is SendingEvent.SchemaChanged { Database: var database } && database == DatabaseName.Data);
     }
 
     /// <summary>The session announced the database while that had no table, so the peer would never get it.</summary>

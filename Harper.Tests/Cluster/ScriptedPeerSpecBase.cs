@@ -20,7 +20,12 @@ public abstract class ScriptedPeerSpecBase : ClusterSpecBase
     protected static Harper.Core.Positions.ReplicationPositions Positions(ClusterNode node) => node.Databases.Find(DatabaseName.Data)!.Engine.Positions;
 
     /// <summary>From now on the peer can be dialled.</summary>
-    protected void Listen(string peer) => Network.Listen($"{peer}:9933", new PeerSocketSettings(), (socket, _) => _dialled.Writer.WriteAsync(socket).AsTask());
+    protected void Listen(string peer)
+    {
+        // A socket waits in the queue while the spec starts other nodes, which may take longer than the default deadline.
+        var settings = new PeerSocketSettings { IdentityDeadline = Wait.Deadline };
+        Network.Listen($"{peer}:9933", settings, (socket, _) => _dialled.Writer.WriteAsync(socket).AsTask());
+    }
 
     /// <summary>The next socket that a node dials to the peer.</summary>
     private protected async Task<IPeerSocket> DialledAsync()

@@ -76,7 +76,7 @@ public abstract class PeerTransportSpecBase : IAsyncLifetime
     [Fact]
     public async Task A_message_above_the_limit_before_identity_should_end_the_socket()
     {
-        var (dialled, accepted) = await ConnectAsync(identified: false);
+        var (dialled, accepted) = await ConnectAsync(new PeerSocketSettings { IdentityDeadline = Soon }, identified: false);
         await dialled.SendAsync(new byte[4096], Cancellation);
         Assert.Equal(4096, (await NextAsync(accepted)).Length);
         await dialled.SendAsync(new byte[4097], Cancellation);
