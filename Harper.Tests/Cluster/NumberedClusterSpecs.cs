@@ -34,6 +34,11 @@ public sealed class NumberedClusterSpecs
         using var three = new HarperClient(embedded, new HarperClientOptions());
         await Wait.UntilAsync(async () => await ConnectedAsync(one) == 2 && await ConnectedAsync(two) == 2, "all three are connected");
 
+        // A socket also counts as connected while it waits for the peer to have the database.
+        await Wait.UntilAsync(
+            async () => (await three.RunAsync(new { operation = "describe_all" }, Cancellation)).GetRawText().Contains("\"dog\"", StringComparison.Ordinal),
+            "the embedded node has the table");
+
         await three.RunAsync(new { operation = "insert", table = "dog", records = new[] { new { id = "rex" } }, replicatedConfirmation = 2 }, Cancellation);
         Assert.Equal(1, (await one.CallAsync(new { operation = "sql", sql = "SELECT id FROM data.dog" })).GetArrayLength());
 

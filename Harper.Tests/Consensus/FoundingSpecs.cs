@@ -36,6 +36,7 @@ public sealed class FoundingSpecs
         var create = new { operation = "create_table", table = "seat", primary_key = "id", consistency = "cluster" };
         var insert = new { operation = "insert", table = "seat", records = new[] { new { id = 1 } } };
         await here.CallAsync(create);
+        await cluster.UntilAllHaveTableAsync("seat");
         await UntilVotersAsync(cluster.Nodes);
         foreach (var node in away) Assert.Equal(200, (await DecideAsync(node, () => insert)).Status);
         await Task.WhenAll(away.Select(node => node.StopAsync()));
@@ -55,6 +56,7 @@ public sealed class FoundingSpecs
         var insert = new { operation = "insert", table = "seat", records = new[] { new { id = 1, row = 7 } } };
         var read = new { operation = "sql", sql = "SELECT id, `row` FROM data.seat", consistency = "cluster" };
         await cluster.Nodes[0].CallAsync(create);
+        await cluster.UntilAllHaveTableAsync("seat");
         await UntilVotersAsync(cluster.Nodes);
         foreach (var each in cluster.Nodes) Assert.Equal(200, (await DecideAsync(each, () => insert)).Status);
         await using var leaf = new LocalNode($"{cluster.Nodes[0].Address}0", ("REPLICATION_HUBS", cluster.Nodes[0].Address));

@@ -14,6 +14,7 @@ public sealed class LoneWriterSpecs
         await cluster.StartAsync();
         foreach (var node in cluster.Nodes[1..]) await VoterCluster.JoinAsync(node, cluster.Nodes[0]);
         await cluster.Nodes[0].CallAsync(new { operation = "create_table", table = "seat", primary_key = "id", consistency = "cluster" });
+        await cluster.UntilAllHaveTableAsync("seat");
         var (leader, sold) = (await VoterCluster.UntilVotersAsync(cluster.Nodes), 0);
         var followers = cluster.Nodes.Except([leader]).ToList();
         foreach (var follower in followers)

@@ -53,7 +53,7 @@ public sealed class SendOnceSpecs
     private static async Task<LocalNode> CreateTableAsync(VoterCluster cluster)
     {
         await cluster.Nodes[0].CallAsync(new { operation = "create_table", table = "page", primary_key = "id", consistency = "cluster" });
-        foreach (var node in cluster.Nodes) await UntilAnsweredAsync(node, new { operation = "describe_all" }, "\"page\"");
+        await cluster.UntilAllHaveTableAsync("page");
         return await UntilVotersAsync(cluster.Nodes);
     }
 

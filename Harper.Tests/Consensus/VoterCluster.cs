@@ -80,6 +80,12 @@ internal sealed class VoterCluster : IAsyncDisposable
 
     public Task StartAsync() => Task.WhenAll(Nodes.Select(node => node.StartAgainAsync()));
 
+    /// <summary>A node can become a voter before it has heard of the table that made the others start Raft.</summary>
+    public async Task UntilAllHaveTableAsync(string table)
+    {
+        foreach (var node in Nodes) await UntilAnsweredAsync(node, new { operation = "describe_all" }, $"\"{table}\"");
+    }
+
     public void Isolate(LocalNode node)
     {
         foreach (var other in Nodes) Links.Cut(node.Address, other.Address);
