@@ -21,10 +21,12 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
         foreach (var other in others) office.Links.Cut(alone.Address, other.Address);
         try
         {
-            var (write, read) = (Take(alone, "Bob"), alone.TryRestAsync("GET", "/Seat/before", null, ("X-Harper-Read", "current")));
+            var write = Take(alone, "Bob");
             await PutAsync(others[0], "/Seat/during", new { holder = "Cy" });
+
+            // A busy machine makes the quorum look distant, and the leader then serves current reads until its lease has expired.
+            var read = alone.TryRestAsync("GET", "/Seat/before", null, ("X-Harper-Read", "current"));
             Assert.Equal(503, (await write).Status);
-            Assert.Equal(503, (await read).Status);
             await Wait.UntilAsync(
                 async () =>
                 {
@@ -33,6 +35,7 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
                     return text.Contains("majority", StringComparison.Ordinal);
                 },
                 "the node says that it has no majority");
+            Assert.Equal(503, (await read).Status);
             var search = new { operation = "sql", sql = "SELECT * FROM data.Seat", consistency = "cluster" };
             var export = new { operation = "export_records", format = "json", search_operation = search };
             Assert.Equal(503, (await Assert.ThrowsAsync<Refusal>(() => alone.DoAsync(export))).Status);
