@@ -29,6 +29,7 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = new { username = ClusterNode.Administrator, password = ClusterNode.Password } });
         await a.InsertAsync("dog", 1, "dog");
         await Wait.UntilAsync(() => b.Has("dog", 1), "the row is on both");
+        await UntilCopiesEndedAsync();
 
         await PutAsync(a, 100, Long);
         await PutAsync(b, 200, "of the other");
@@ -53,7 +54,8 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
         var (a, b) = (await StartAsync(new ClusterNodeOptions("127.18.2.1")), await StartAsync(new ClusterNodeOptions("127.18.2.2")));
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
         await a.InsertAsync("dog", 1, "dog");
-        await Wait.UntilAsync(() => b.Has("dog", 1) && a.Connected.Contains(b.Name) && b.Connected.Contains(a.Name), "both are connected");
+        await Wait.UntilAsync(() => b.Has("dog", 1), "the row is on both");
+        await UntilCopiesEndedAsync();
         await PutAsync(a, 100, "came to one alone");
         await PutAsync(b, 100, null);
         await PutAsync(b, 200, null);
@@ -98,6 +100,7 @@ public sealed class BlobComparisonSpecs : ClusterSpecBase
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
         await a.InsertAsync("dog", 1, "dog");
         await Wait.UntilAsync(() => b.Has("dog", 1), "the row is on both");
+        await UntilCopiesEndedAsync();
         await PutAsync(a, 100, Long);
 
         await a.CallAsync(new { operation = "update", table = "dog", records = (object[])[new { id = 100, pic = await PictureAsync(a, 100) }] });

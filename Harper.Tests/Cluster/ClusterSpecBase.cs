@@ -39,6 +39,15 @@ public abstract class ClusterSpecBase : IAsyncDisposable
     /// <summary>All nodes come to hold the same rows of a table of <c>data</c>.</summary>
     protected Task SameAsync(string table = "dog") => Wait.UntilAsync(() => Nodes.Select(node => Digest(node, table)).Distinct().Count() == 1, "all nodes hold the same rows");
 
+    /// <summary>
+    /// Waits until all nodes are connected to each other, and none copies <c>data</c>. Copied rows are readable before their copy has ended, and a node
+    /// may still start a copy in the other direction.
+    /// </summary>
+    protected Task UntilCopiesEndedAsync() => Wait.UntilAsync(
+        () => Nodes.TrueForAll(node => node.Connected.Length == Nodes.Count - 1
+            && node.Databases.Find(DatabaseName.Data)?.Engine.Positions is { HasHistory: true, Copy: null }),
+        "all copies have ended");
+
     private static string Digest(ClusterNode node, string table)
     {
         using var view = node.Databases.Find(DatabaseName.Data)!.OpenView();

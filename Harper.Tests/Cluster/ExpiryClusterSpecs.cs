@@ -35,6 +35,7 @@ public sealed class ExpiryClusterSpecs : ClusterSpecBase
         await a.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", expiration = 3600 });
         await a.InsertAsync("dog", 1, "Rex");
         await Wait.UntilAsync(() => b.Has("dog", 1), "the table is on both");
+        await UntilCopiesEndedAsync();
         var first = Read(a, KeyCodec.FromNumber(1)).Base;
         var (put, evicted, renewed) = (Before(3), Before(2), Before(1));
 

@@ -179,6 +179,7 @@ public sealed class FlowOperationSpecs : ClusterSpecBase
         await a.WriteAsync("data", "dog", 1);
         await a.WriteAsync("data", "cat", 1);
         await Wait.UntilAsync(() => b.Has("data", "cat", 1) && b.Has("data", "dog", 1), "the rows are there");
+        await UntilCopiesEndedAsync();
         await b.DisposeAsync();
         var sender = a.Databases.Find(DatabaseName.Data)!;
         await sender.CommitAsync(new CommitRequest.Positions([new PositionUpdate.GivesLess(new NodeName(b.Name), TableFilter.AllBut([new TableName("cat")]))]));

@@ -23,6 +23,10 @@ public sealed class LargeTransactionSpecs
         await CreateTableAsync(a);
         await UntilAsync("the table is there", 60, async () => await CountAsync(b) == 0);
 
+        // A full copy would show parts of the transaction.
+        await UntilAsync("the first copy has ended", 60, async () =>
+            await SocketAsync(b, a) is { } socket && socket.GetProperty("connected").GetBoolean() && !socket.TryGetProperty("copyProgress", out _));
+
         await cluster.PostAsync(a, Many(100_000));
         await UntilAsync("100,000 records of one transaction are there", 120, async () => await CountAsync(b) is var count && (count == 100_000 || (count == 0 ? false : throw new InvalidOperationException($"{count} rows of one transaction"))));
         Assert.Equal(413, await cluster.StatusOfAsync(a, Many(100_001)));

@@ -22,6 +22,7 @@ public sealed class SessionSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => b.Has("dog", 1), "the write arrives");
         await b.InsertAsync("dog", 2, "b");
         await Wait.UntilAsync(() => a.Has("dog", 2), "the write of the other arrives");
+        await UntilCopiesEndedAsync();
         await SameAsync("dog");
 
         await b.DisposeAsync();
@@ -106,6 +107,7 @@ public sealed class SessionSpecs : ClusterSpecBase
         var (a, b) = await PairAsync();
         await a.InsertAsync("dog", 1, "a");
         await Wait.UntilAsync(() => b.Has("dog", 1), "the first arrives");
+        await UntilCopiesEndedAsync();
         for (var i = 2; i < 30; i++) await a.InsertAsync("dog", i, "a");
         await Wait.UntilAsync(() => b.Has("dog", 29), "all arrive");
 

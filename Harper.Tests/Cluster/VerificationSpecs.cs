@@ -21,6 +21,7 @@ public sealed class VerificationSpecs : ClusterSpecBase
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = new { username = ClusterNode.Administrator, password = ClusterNode.Password } });
         for (var i = 0; i < 20; i++) await a.InsertAsync("dog", i, $"dog {i}");
         await Wait.UntilAsync(() => b.Has("dog", 19), "the rows are on both");
+        await UntilCopiesEndedAsync();
         Assert.Equal("equal", (await VerifyAsync(a)).GetProperty("state").GetString());
 
         Assert.Equal("7,7,6", await RangesAsync(a, 7));
@@ -46,6 +47,7 @@ public sealed class VerificationSpecs : ClusterSpecBase
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = new { username = ClusterNode.Administrator, password = ClusterNode.Password } });
         await a.InsertAsync("dog", 1, "dog");
         await Wait.UntilAsync(() => b.Has("dog", 1), "the row is on both");
+        await UntilCopiesEndedAsync();
         await BehindTheLogAsync(a, 100);
         await BehindTheLogAsync(b, 200);
 
@@ -105,6 +107,7 @@ public sealed class VerificationSpecs : ClusterSpecBase
         await b.CallAsync(new { operation = "add_node", url = a.Url, authorization = new { username = ClusterNode.Administrator, password = ClusterNode.Password } });
         for (var i = 0; i < 20; i++) await a.InsertAsync("dog", i, $"dog {i}");
         await Wait.UntilAsync(() => b.Has("dog", 19), "the rows are on both");
+        await UntilCopiesEndedAsync();
         await BehindTheLogAsync(a, 100);
         var before = Copies(b);
 

@@ -125,7 +125,9 @@ public sealed class WholeTransactionSpecs : IAsyncDisposable
 
     private static int Max(int[] rounds) => rounds.Length == 0 ? 0 : rounds.Max();
 
-    private static bool IsCopying(ClusterNode node) => node.Databases.Find(DatabaseName.Data)?.Engine.Positions is { Copy: not null } or { Rest: not null };
+    /// <summary>True also before the first copy, which may begin and end between two checks.</summary>
+    private static bool IsCopying(ClusterNode node) =>
+        node.Databases.Find(DatabaseName.Data)?.Engine.Positions is not { HasHistory: true, Copy: null, Rest: null };
 
     private static int Round(ClusterNode node) => AllRounds(node).DefaultIfEmpty().Min();
 
