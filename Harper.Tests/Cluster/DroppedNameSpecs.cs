@@ -113,7 +113,12 @@ public sealed class DroppedNameSpecs : ClusterSpecBase
     private static Task DropAsync(ClusterNode node, string table) => node.CallAsync(new { operation = "drop_table", database = "data", table });
 
     /// <summary>-1: there is no such table.</summary>
-    private static long Rows(ClusterNode node, string table) => node.Databases.Find(DatabaseName.Data)!.Engine.Statistics.Rows.GetValueOrDefault(new TableName(table), -1);
+    private static long Rows(ClusterNode node, string table)
+    {
+        // The statistics count a row only after it has become readable.
+        using var view = node.Databases.Find(DatabaseName.Data)!.OpenView();
+        return view.Catalog.Find(new TableName(table)) is { } found ? Declaring.Rows(view, found).Count : -1;
+    }
 
     private static bool HasAttribute(ClusterNode node, string attribute) =>
         node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new TableName("dog"))?.Find(attribute) is not null;

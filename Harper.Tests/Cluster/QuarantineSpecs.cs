@@ -48,6 +48,7 @@ public sealed class QuarantineSpecs : ScriptedPeerSpecBase
         await peer.UntilAsync<ControlFrame.CommittedUpdate>(update => update.Position == now + 4);
 
         await Wait.UntilAsync(() => b.Has("dog", 6), "the stream goes on through both");
+        await Wait.UntilAsync(() => b.Databases.Find(DatabaseName.Data)!.Engine.Counts.QuarantinedTransactions >= 2, "the statistics follow the rows");
         foreach (var node in Nodes)
         {
             Assert.True(node.Has("dog", 2) && node.Has("dog", 3));

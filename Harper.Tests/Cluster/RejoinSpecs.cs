@@ -65,12 +65,16 @@ public sealed class RejoinSpecs
         foreach (var node in new[] { a, b })
         {
             var before = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-            await node.RunAsync(new { operation = "delete_audit_logs_before", schema = "copied", table = "rows", timestamp = before }, default);
+            var job = await node.RunAsync(new { operation = "delete_audit_logs_before", schema = "copied", table = "rows", timestamp = before }, default);
+            var getJob = new { operation = "get_job", id = job.GetProperty("job_id").GetString() };
+            await UntilAsync("the job has ended", 60, async () =>
+                (await node.RunAsync(getJob, default))[0].GetProperty("status").GetString() is "COMPLETE" or "ERROR");
         }
         await cluster.StartAsync(c);
         await WaitUntilEqualAsync(60, a, b, c);
         Assert.Equal(2409, await CountAsync(c));
-        Assert.True(Figure(await SocketAsync(c, a), "copiedBytesReceived") + Figure(await SocketAsync(c, b), "copiedBytesReceived") > 0, "the log did reach back");
+        await UntilAsync("the status shows a copy, because the log did not reach back", 60, async () =>
+            Figure(await SocketAsync(c, a), "copiedBytesReceived") + Figure(await SocketAsync(c, b), "copiedBytesReceived") > 0);
 
         // And all go on from there.
         foreach (var node in cluster.Nodes) await cluster.LoadAsync(node, 8000 + Array.IndexOf([.. cluster.Nodes], node) * 10, 10, 200);
