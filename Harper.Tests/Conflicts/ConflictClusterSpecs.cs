@@ -12,7 +12,8 @@ public sealed class ConflictClusterSpecs : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        (_a, _b, _c) = (_nodes.Start(), _nodes.Start(), _nodes.Start());
+        // The second node relays changes but opens no tunnels, so a cut between the other two lasts until a spec mends it.
+        (_a, _b, _c) = (_nodes.Start(), _nodes.Start(("REPLICATION_FAILOVER", "false")), _nodes.Start());
         await _a.WaitUntilAnsweringAsync();
         foreach (var table in (string[])["dog", "closed"]) await _a.CallAsync(new { operation = "create_table", table, primary_key = "id" });
         await WriteAsync(_a, "insert", """[{"id":"patched","name":"Penny","secret":"s0"},{"id":"hidden","secret":"s0"},{"id":"deleted","name":"Old"}]""");
