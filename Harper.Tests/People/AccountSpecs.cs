@@ -156,8 +156,9 @@ public sealed class AccountSpecs(TeamCluster cluster)
     [Fact]
     public async Task A_password_should_match_in_any_Unicode_form()
     {
-        await cluster.SignUpAsync("sue");
+        var token = await cluster.SignUpAsync("sue");
         await A.CallAsync(new { operation = "set_person_password", name = "sue", password = Composed + Decomposed });
+        await cluster.UntilAllAnswerAsync(401, token, "/Task/");
 
         await cluster.SignInAsync(B, "sue", Decomposed + Composed);
         (await cluster.AskAsync(B, "sign-in", new { name = "sue", password = "cafe au lait" + Composed })).Expect(401);

@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text;
 using Harper.Client;
+using Harper.Host.Security.People;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -257,7 +258,15 @@ public sealed class FileSpecs(TeamCluster cluster)
     private static MultipartFormDataContent Form(byte[] bytes, string type = "image/png", string attribute = "picture") =>
         new() { { Raw(bytes, type), attribute, "cat.png" } };
 
-    private async Task<string> LinkAsync(string token, string path) => (await cluster.SendAsync(A, token, "GET", path)).Expect(200)["url"];
+    /// <summary>The first link creates the key of all links, for which another node waits only two seconds.</summary>
+    private async Task<string> LinkAsync(string token, string path)
+    {
+        var url = (await cluster.SendAsync(A, token, "GET", path)).Expect(200)["url"];
+        await Wait.UntilAsync(() => cluster.Nodes.All.All(HasKey), "every node has the key of links");
+        return url;
+
+        static bool HasKey(LocalNode node) => new AccessDatabase(node.Databases).Scan<object>(AccessDatabase.LinkKeys).Any();
+    }
 
     public sealed record Photo(string Id, string? Title, HarperFile? Picture);
 }

@@ -28,7 +28,7 @@ public sealed class PeopleSpecs(TeamCluster cluster)
     [Fact]
     public async Task A_session_should_hold_on_every_node_at_once_and_give_only_the_rows_of_its_name()
     {
-        var (ann, bob) = (await cluster.SignUpAsync("Ann"), await cluster.SignUpAsync("bob"));
+        var (ann, bob) = (await cluster.SignUpAtFirstNodeAsync("Ann"), await cluster.SignUpAtFirstNodeAsync("bob"));
         foreach (var node in cluster.Nodes.All) (await cluster.SendAsync(node, bob, "GET", Tasks)).Expect(200, "[]");
         var invited = (await cluster.AskAsync(B, "find", new { name = "BOB" }, ann))["user"];
         (await cluster.SendAsync(A, ann, "PUT", "/Task/tea", JsonContent.Create(new { members = new[] { "@ann", invited } }))).Expect(204);
@@ -60,7 +60,7 @@ public sealed class PeopleSpecs(TeamCluster cluster)
             var alone = cluster.AskAsync(B, "sign-up", new { name = "zoe", password = "another password" });
             (await cluster.SendAsync(B, await cluster.SignInAsync(B, "old"), "GET", Tasks)).Expect(200);
             (await alone).Expect(503);
-            zoe = await cluster.SignUpAsync("zoe");
+            zoe = await cluster.SignUpAtFirstNodeAsync("zoe");
             (await cluster.SendAsync(B, zoe, "GET", Tasks)).Expect(503, "has not received the session");
         }
         finally
@@ -113,8 +113,8 @@ public sealed class PeopleSpecs(TeamCluster cluster)
         (await cluster.AskAsync(C, "sign-up", new { name = "gus", password = Password, details = new { code = "spring" } })).Expect(200);
 
         (await cluster.SendAsync(B, null, "POST", "/Reset/", JsonContent.Create(new { name = "fay", password = "from the mail" }))).Expect(200);
-        await cluster.SignInAsync(A, "fay", "from the mail");
         await cluster.UntilAllAnswerAsync(401, first, Tasks);
+        await cluster.SignInAsync(A, "fay", "from the mail");
     }
 
     [Fact]

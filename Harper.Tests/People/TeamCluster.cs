@@ -73,6 +73,8 @@ public sealed class TeamCluster : IAsyncLifetime
         Nodes.Start(("AUTHENTICATION_SIGNUP_ROLE", "person"));
         Nodes.Start(("HARPER_SET_CONFIG", SettingsOfGuide()));
         await Nodes.JoinAllAsync();
+        // The first sign-up creates the database of people and starts Raft, which can take longer than a request waits.
+        await SignUpAsync("founder");
     }
 
     public async ValueTask DisposeAsync()
@@ -97,8 +99,16 @@ public sealed class TeamCluster : IAsyncLifetime
     internal Task<Reply> AskAsync(TestNode node, string call, object body, string? token = null) =>
         SendAsync(node, token, "POST", $"/.well-known/harper-people/{call}", JsonContent.Create(body));
 
-    /// <summary>The token of a new person. The first one may have to wait for the voters.</summary>
+    /// <summary>The token of a new person, once every node accepts it. A request waits only two seconds for a person or a session to arrive.</summary>
     internal async Task<string> SignUpAsync(string name)
+    {
+        var token = await SignUpAtFirstNodeAsync(name);
+        await UntilAllAnswerAsync(200, token, "/Task/");
+        return token;
+    }
+
+    /// <summary>The token of a new person, which other nodes may not have yet. The first one may have to wait for the voters.</summary>
+    internal async Task<string> SignUpAtFirstNodeAsync(string name)
     {
         Reply reply = null!;
         await Wait.UntilAsync(async () => (reply = await AskAsync(Nodes[0], "sign-up", new { name, password = Password })).Status != 503, "the nodes decide");
