@@ -116,6 +116,9 @@ public sealed class RuledSubscriberSpecs(RuledShop shop)
         await shop.PutAsync(table, new { id = "m/3", owner = "bob" });
         Assert.Equal([$"{table}/m/3 null"], await first.HearAsync(1));
         await first.LeaveAsync();
+        var left = new { operation = "sql", sql = $"SELECT id FROM hdb_mqtt.session WHERE state LIKE '%\"{table}\"%leftAt%'" };
+        await Wait.UntilAsync(
+            async () => (await shop.Peer.TryAsync(left)).StartsWith("200 [{", StringComparison.Ordinal), "the other node has the session's last state");
         await shop.DeleteAsync(table, "m/1", "m/3", "m/2");
         using var second = await ConnectAsync(shop.Peer.Address, Hello(table, "ann", expiry: 600));
         Assert.Equal([$"{table}/m/2 null"], await second.HearAsync(1));

@@ -128,6 +128,8 @@ public sealed class TeamRuleSpecs(Teams teams)
             Assert.StartsWith("204", await node.AskAsync(path, "PUT", $$"""{"teamId":"{{teamId}}"}""", "bob"));
             Assert.Equal("""200 [{"c":1}]""", await node.AskAsync("/", "POST", $$"""{"operation":"sql","sql":"{{sql}}"}""", "bob", 9925));
 
+            // Otherwise the last wait would take a membership that has not arrived for one that was deleted.
+            await teams.Peer.UntilAsync($"/Member/{id}.user", "200 \"bob\"");
             // From the third on, a connection's reads take the short way.
             for (var read = 0; read < 4; read++) Assert.StartsWith("200", await node.AskAsync(path, user: "bob"));
             await node.DoAsync(new { operation = "delete", table = "Member", ids = new[] { id } });
