@@ -101,8 +101,14 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
     public async Task A_reader_with_only_a_date_should_get_304_for_an_unchanged_record_at_once_and_later()
     {
         const string Path = "/Cat/unchanged";
-        await _node.DoAsync("PUT", Path, """{"name":"Still"}""");
-        var first = await DateOfAsync(Path);
+        var first = "";
+        // A date that is read two seconds after the change is already the final one.
+        await Wait.UntilAsync(async () =>
+        {
+            await _node.DoAsync("PUT", Path, """{"name":"Still"}""");
+            first = await DateOfAsync(Path);
+            return DateTimeOffset.UtcNow < DateTimeOffset.Parse(first).AddSeconds(1);
+        }, "the date is read within the second of the change");
         Assert.Equal(304, (await _node.SendAsync("GET", Path, headers: ("If-Modified-Since", first))).Status);
         await Wait.UntilAsync(async () => await DateOfAsync(Path) != first, "the second of the change is over");
         foreach (var date in (string[])[first, await DateOfAsync(Path)])
