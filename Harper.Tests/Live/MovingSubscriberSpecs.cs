@@ -88,6 +88,7 @@ public sealed class MovingSubscriberSpecs : ClusterSpecBase
         await b.InsertAsync("cat", 1, "Tom");
         await a.InsertAsync("cat", 2, "Kit");
         await Wait.UntilAsync(() => a.Has("cat", 1) && b.Has("cat", 2), "both stream");
+        await Wait.UntilAsync(() => b.Databases.Find(DatabaseName.Data)!.Engine.Positions.Missing is null, "the new node is complete");
         await a.Faulty!.CutAsync(b.Name);
         await b.Faulty!.CutAsync(a.Name);
         return (a, b);

@@ -1,6 +1,7 @@
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json.Nodes;
+using Harper.Tests.Components;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -23,6 +24,7 @@ public sealed class SubscriptionSpecs
         await one.Server.CallAsync(new { operation = "add_node", url = "ws://127.0.50.12:9933", authorization = new { username = "admin", password = "Abc1234!" } });
         await one.DoAsync("PUT", "/Dog/first", """{"name":"Ada"}""");
         await Wait.UntilAsync(async () => (await other.SendAsync("GET", "/Dog/first")).Status == 200, "the first record has crossed");
+        foreach (var node in (RestNode[])[one, other]) await new NodeAt(node.Server.Address).UntilInStepAsync(1);
 
         using var ended = new CancellationTokenSource();
         var written = new List<string> { "first" };
