@@ -24,7 +24,12 @@ export function ClusterPage() {
     <Page title="Cluster" about={<span role="status">{error ? 'Its state is not known' : cluster && <Verdict cluster={cluster} />}</span>}
       actions={<a class="button primary" href={link('add-node')}><Plus />Add a node</a>}>
       <Answer of={cluster ? { data: cluster } : { error }}>{cluster => <>
-        {gravest && <Notice tone={gravest.tone}><strong>{gravest.node}</strong> · {gravest.text} · <a href={link('alarms')}>All alarms</a></Notice>}
+        {gravest && (
+          <Notice tone={gravest.tone}>
+            <strong>{gravest.node}</strong> · {gravest.text} · <a href={link('alarms')}>All alarms</a>
+            {gravest.hint && <span>{gravest.hint}</span>}
+          </Notice>
+        )}
         <div class="overview">
           <Connections cluster={cluster} />
           <Chart title="Throughput" unit="records replicated a second" history={cluster.history} of="replicated" leastTop={10} write={count} />
