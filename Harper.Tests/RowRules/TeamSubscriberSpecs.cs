@@ -19,8 +19,11 @@ public sealed class TeamSubscriberSpecs(Teams teams)
     [InlineData("Far", "e", "")]
     public async Task A_membership_should_bring_and_take_the_rows_of_its_team_also_at_another_node(string table, string teamId, string query)
     {
-        await teams.PutAsync("Team", new { id = teamId, owner = "ann" });
         await teams.PutAsync(table, new { id = $"{teamId}/1", teamId }, new { id = $"{teamId}/2", teamId = "other" });
+        await teams.PutAsync("Team", new { id = teamId, owner = "ann" });
+
+        // Writes arrive in order. A row that arrived during the subscription could be sent for its own write too.
+        await teams.Peer.UntilAsync($"/Team/{teamId}.owner", "200 \"ann\"");
         using var bob = await OpenAsync(teams.Peer, $"/{table}/{teamId}/{query}");
         await teams.PutAsync("Member", new { id = teamId, teamId, user = "bob" });
         Assert.Equal($"put {teamId}/1", await bob.NextAsync());
@@ -54,10 +57,12 @@ public sealed class TeamSubscriberSpecs(Teams teams)
         await device.SubscribeAsync("Paper/t/#");
         await teams.PutAsync("Paper", new { id = "t/0", state = "draft", due = 1 }, new { id = "t/1", state = "out", due = Soon });
         object[] records = [new { id = "t", teamId = "t", user = "bob" }];
-        await teams.Node.DoAsync(new { operation = "insert", table = "Member", records, expiresAt = Soon + 800 });
+        await teams.PutAsync("Member", records);
+        Assert.Equal("put t/1", await bob.NextAsync());
+        await teams.Node.DoAsync(new { operation = "upsert", table = "Member", records, expiresAt = Soon + 800 });
         Assert.Equal(("put t/1", "Paper/t/1"), (await anybody.NextAsync(), (await device.HearAsync()).Topic));
         Assert.StartsWith("200", await teams.AsAsync(null, "GET /Paper/t/1"));
-        Assert.Equal(("put t/1", "delete t/1"), (await bob.NextAsync(), await bob.NextAsync()));
+        Assert.Equal("delete t/1", await bob.NextAsync());
     }
 
     [Fact]
