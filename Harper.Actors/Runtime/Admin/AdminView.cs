@@ -13,6 +13,9 @@ internal sealed class AdminView(ActorSelection admin, AdminSettings settings, IR
     /// <summary>Time for the question itself to travel, beyond the deadline of the actors that are asked.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 
+    /// <summary>Long enough for a busy node, whose events are wanted most.</summary>
+    private static readonly TimeSpan ListenDeadline = TimeSpan.FromSeconds(10);
+
     public async Task<ActorTree> TreeAsync(TimeSpan deadline, CancellationToken cancellation) =>
         await FindAsync(NodePaths.Node, deadline, cancellation).ConfigureAwait(false)
         ?? throw new OperationError(503, "The node did not answer in time.");
@@ -36,7 +39,7 @@ internal sealed class AdminView(ActorSelection admin, AdminSettings settings, IR
         var reader = new EventReader(settings.EventBuffer);
         try
         {
-            var listening = await AskAsync<AdminProtocol.Listening>(new AdminProtocol.Listen(reader), Margin, cancellation).ConfigureAwait(false);
+            var listening = await AskAsync<AdminProtocol.Listening>(new AdminProtocol.Listen(reader), ListenDeadline, cancellation).ConfigureAwait(false);
             if (!listening.Accepted) throw new OperationError(503, $"{settings.MaxReaders} readers of events are connected already.");
             await foreach (var happened in reader.ReadAsync(cancellation).ConfigureAwait(false)) yield return happened;
         }
