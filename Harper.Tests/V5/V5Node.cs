@@ -58,10 +58,14 @@ internal sealed class V5Node(string name) : ScriptedNode(name)
     /// <summary>A change of its own, or one that it has from elsewhere.</summary>
     public double Write(string table, object key, uint action, JsonObject? value, double? version = null, string? origin = null)
     {
-        var change = new V5Change(version ?? Tick(), origin is null ? Name : new NodeName(origin), Table(table), KeyOf(key), action, value);
-        Log(change);
-        Merge(change);
-        return change.Version;
+        // A copy that began between the tick and the merge would lack the row, and its stream would start after the change.
+        lock (Gate)
+        {
+            var change = new V5Change(version ?? Tick(), origin is null ? Name : new NodeName(origin), Table(table), KeyOf(key), action, value);
+            Log(change);
+            Merge(change);
+            return change.Version;
+        }
     }
 
     public double Put(string table, object key, JsonObject value, double? version = null, string? origin = null) => Write(table, key, 0x11, value, version, origin);
