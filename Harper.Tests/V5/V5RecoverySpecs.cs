@@ -177,7 +177,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         var peer = new V5Node(V5).Listen(Network);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
         var node = await StartAsync(V5, Second);
-        await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
+        await Wait.UntilAsync(() => node.Has("dog", 1) && Engine(node).Positions.Copy is null && node.Connected.Contains(V5), "the copy has ended");
         peer.Put("dog", 2, new JsonObject { ["id"] = 2 }, origin: Second);
 
         await Wait.UntilAsync(() =>
