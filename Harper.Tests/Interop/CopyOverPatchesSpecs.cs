@@ -41,8 +41,8 @@ public sealed class CopyOverPatchesSpecs : IAsyncDisposable
 
         _links.Mend(original.Address, ours.Address);
         await AssertMergedAsync();
-        var sent = await MixedCluster.FigureAsync(ours, "copiesSent");
-        Assert.NotEqual(0, sent);
+        var sent = 0L;
+        await _cluster.UntilAsync("the copy is reported", async () => (sent = await MixedCluster.FigureAsync(ours, "copiesSent")) > 0);
 
         // Nothing is new in this one.
         await ours.CallAsync(new { operation = "resync_database", database = "data", to = original.Address });
