@@ -30,7 +30,14 @@ public sealed class StartTimeSpecs : IAsyncDisposable
         await MixedCluster.InsertAsync(source, "dog", 0, 20);
         await Wait.PassAsync(TimeSpan.FromMilliseconds(50));
         var time = DateTimeOffset.UtcNow;
-        await Wait.PassAsync(TimeSpan.FromMilliseconds(50));
+        // The clock of an original lags by as long as its start was held up.
+        await _cluster.UntilAsync("the clock of the source has passed the start time", async () =>
+        {
+            var records = new[] { new { id = 19, name = $"{Guid.NewGuid()}" } };
+            await source.CallAsync(new { operation = "upsert", database = "data", table = "dog", records });
+            return await MixedCluster.ReadAsync(source, "data", "dog", 19) is { } row
+                && row.GetProperty("__updatedtime__").GetDouble() > time.ToUnixTimeMilliseconds() + 50;
+        });
         await MixedCluster.InsertAsync(source, "dog", 20, 20);
         await joiner.CallAsync(new
         {
