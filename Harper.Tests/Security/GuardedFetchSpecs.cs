@@ -101,7 +101,13 @@ public sealed class GuardedFetchSpecs : IDisposable
             await stream.WriteAsync("HTTP/1.1 200 OK\r\n\r\nx"u8.ToArray(), ended);
             await Wait.ForeverAsync(ended);
         });
-        Same($"{silent} says nothing for 0.5 s", "x"u8.ToArray(), await GetAsync(Of(silent) with { Silence = TimeSpan.FromMilliseconds(500) }));
+        await Wait.AtSomePaceAsync(TimeSpan.FromMilliseconds(500), async pace =>
+        {
+            var fetched = await GetAsync(Of(silent) with { Silence = pace });
+            Assert.Equal($"{silent} says nothing for {pace.TotalSeconds:0.#} s", fetched.Problem);
+            if (fetched.Body.Length == 0) throw new MissedDeadlineException("The first byte came after the timeout");
+            Assert.Equal("x"u8.ToArray(), fetched.Body);
+        });
 
         // Each piece in time, and never done.
         var dripping = _server.Serve("/dripping", async (stream, ended) =>
