@@ -71,8 +71,17 @@ public sealed class ScriptedObjectSpecs : IDisposable
                 call.Response.OutputStream.Write(Content.AsSpan(0, 5));
             }
         });
-        await Wait.AtSomePaceAsync(
-            TimeSpan.FromMilliseconds(500), pace => DownloadAsync(new S3ObjectStore { Silence = pace }).WaitAsync(pace * 10, Cancellation));
+        await Wait.AtSomePaceAsync(TimeSpan.FromMilliseconds(500), async pace =>
+        {
+            try
+            {
+                await DownloadAsync(new S3ObjectStore { Silence = pace }).WaitAsync(Wait.Deadline, Cancellation);
+            }
+            catch (OperationError late) when (late.Message.Contains("said nothing", StringComparison.Ordinal))
+            {
+                throw new MissedDeadlineException(late.Message);
+            }
+        });
         Assert.Equal(Content, await System.IO.File.ReadAllBytesAsync(File, Cancellation));
     }
 
