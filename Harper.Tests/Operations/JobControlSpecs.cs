@@ -95,6 +95,10 @@ public sealed class JobControlSpecs(TransferNode shared) : IClassFixture<Transfe
         Assert.Equal(code, await OperationCommand.RunAsync("csv_data_load", ["table=Note", data, option], target, null, output, errors, cancellation));
         Assert.Contains("job_id", output.ToString(), StringComparison.Ordinal);
         Assert.Contains(said, errors.ToString(), StringComparison.Ordinal);
+
+        // A job that still runs would take one of the places that other specs count on.
+        await Wait.UntilAsync(
+            async () => (await _node.DoAsync(AllJobs)).AsArray().All(job => (string?)job!["status"] is "COMPLETE" or "ERROR"), "all jobs have ended");
     }
 
     private static object AllJobs => new { operation = "search_jobs_by_start_date", from_date = "2020-01-01", to_date = "2200-01-01" };
