@@ -37,9 +37,9 @@ public sealed class PasswordVerifierSpecs
         var stored = PasswordHasher.Hash(Password, PasswordAlgorithm.Argon2id);
         verifier.Remember(stored, Password);
         _time.Move(Memory);
-        var verified = verifier.VerifyAsync(stored, Password, TestContext.Current.CancellationToken);
-        Assert.False(verified.IsCompleted);
-        Assert.True(await verified);
+        Assert.Equal(0, verifier.MostAtOnce);
+        Assert.True(await verifier.VerifyAsync(stored, Password, TestContext.Current.CancellationToken));
+        Assert.Equal(1, verifier.MostAtOnce);
     }
 
     [Fact]
