@@ -15,6 +15,7 @@ public sealed class NodeProcessSpecs
     public async Task A_node_should_stop_on_SIGTERM_within_two_seconds_with_nothing_lost()
     {
         await using var node = await new HostProcess("127.0.40.11").StartAndWaitAsync();
+        await UntilStartedAsync(node);
         await node.RunAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
         Assert.Equal(200, (await node.RunAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, name = "Penny" } } })).Status);
         Assert.Equal(node.Id.ToString(CultureInfo.InvariantCulture), File.ReadAllText(Path.Combine(node.Root, "hdb.pid")));
@@ -22,7 +23,7 @@ public sealed class NodeProcessSpecs
         var quickest = double.MaxValue;
         for (var attempt = 0; attempt < 3 && quickest > 2; attempt++)
         {
-            if (attempt > 0) await node.StartAndWaitAsync();
+            if (attempt > 0) await UntilStartedAsync(await node.StartAndWaitAsync());
             var watch = Stopwatch.StartNew();
             node.Terminate();
             Assert.Equal(0, await node.EndAsync());
@@ -53,6 +54,7 @@ public sealed class NodeProcessSpecs
     public async Task A_node_should_hold_only_its_ports_and_keep_its_root_folder_to_itself_until_its_terminal_is_closed()
     {
         await using var node = await new HostProcess("127.0.40.12", ("HTTP_PORT", "null")).StartAndWaitAsync();
+        await UntilStartedAsync(node);
         Assert.Equal(["127.0.40.12:9925", "127.0.40.12:9933"], ListeningOf(node.Id));
 
         await using var second = new HostProcess("127.0.40.18", ("ROOTPATH", node.Root));
@@ -163,6 +165,10 @@ public sealed class NodeProcessSpecs
         Assert.Equal(1, await node.EndAsync());
         Assert.Contains("http.port is 'zzz'", node.Output, StringComparison.Ordinal);
     }
+
+    /// <summary>A node answers requests before the end of its start, at which it writes its PID file.</summary>
+    private static Task UntilStartedAsync(HostProcess node) =>
+        Wait.UntilAsync(() => new FileInfo(Path.Combine(node.Root, "hdb.pid")) is { Exists: true, Length: > 0 }, "the node has written its PID file");
 
     private static long ResidentOf(int process)
     {
