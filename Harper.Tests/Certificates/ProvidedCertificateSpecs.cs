@@ -160,6 +160,8 @@ public sealed class ProvidedCertificateSpecs : IAsyncDisposable
         };
         var node = await ClusterNode.StartAsync(route is null ? options : options.With(route));
         _nodes.Add(node);
+        // The node reads its files after its start has returned, and must not find them half replaced.
+        await Wait.UntilAsync(() => node.Certificates!.View.Current is not null, "the node has read its certificates");
         return node;
     }
 
