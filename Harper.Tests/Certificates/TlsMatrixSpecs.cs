@@ -148,7 +148,16 @@ public sealed class TlsMatrixSpecs : IAsyncLifetime
     /// <summary>Empty: let in.</summary>
     private async Task<string> RefusalAsync(IssuedCertificate? shown, string? password = null, SslProtocols protocols = SslProtocols.None)
     {
+        string? refusal = null;
+        await Wait.UntilAsync(async () => (refusal = await TryAsync(shown, password, protocols)) is not null, "the node judges the handshake");
+        return refusal!;
+    }
+
+    /// <summary>Null: the node may have hung up at its handshake deadline of 5 s, which says nothing about the certificate.</summary>
+    private async Task<string?> TryAsync(IssuedCertificate? shown, string? password, SslProtocols protocols)
+    {
         using var transport = new WebSocketTransport(new ShowingTls(shown, protocols));
+        var watch = Stopwatch.StartNew();
         try
         {
             await using var socket = await transport.DialAsync(Dial("wss", password), TestContext.Current.CancellationToken);
@@ -160,7 +169,7 @@ public sealed class TlsMatrixSpecs : IAsyncLifetime
         }
         catch (PeerTransportException failure)
         {
-            return failure.Message;
+            return watch.Elapsed < TimeSpan.FromSeconds(4) ? failure.Message : null;
         }
     }
 
