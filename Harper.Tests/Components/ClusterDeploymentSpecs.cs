@@ -1,5 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -45,7 +46,9 @@ public sealed class ClusterDeploymentSpecs : IAsyncLifetime
         await _c.StartAsync();
         await _c.UntilAsync("/site.txt", "200 two");
         await _c.UntilAsync("/gone.txt", "404 Not found");
-        Assert.Equal("404", await _c.AskAsync("/Seed/a"));
+        var seed = "";
+        await Wait.UntilAsync(async () => !ReplicaErrors.IsIn(seed = await _c.AskAsync("/Seed/a")), "the node has copied the database");
+        Assert.Equal("404", seed);
     }
 
     [Theory]
