@@ -180,6 +180,9 @@ public sealed class RegressionSeedSpecs
     // After a partition, a hub reads an origin's log, but looks up the changed rows for its edges without that origin.
     [InlineData("1032429719:FullySharded,Leaves,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Drain,Partitions,Stalls,ReadErrors,CounterRuns,Swarm")]
 
+    // Nodes that need copies from each other close their sessions while the ends of those copies are in flight.
+    [InlineData("5:Edges,SmallThresholds,Trim,Purge,Join,Partitions,Stalls,Crashes,Corruption,Swarm")]
+
     // Faults of the simulator's workloads.
     [InlineData("674777944:Eventual,SmallThresholds,Trim,Join,Partitions,CounterRuns,Sql,EventualUpdates,ActiveActive,Sites")]
     [InlineData("950238:Eventual,Ddl,ListAppend,Snapshots,SmallThresholds,Trim,Purge,Crashes,ClockJumps,ReadErrors,RowLocks,Sql,ActiveActive,Sites")]

@@ -9,16 +9,12 @@ namespace Harper.Tests.Simulation;
 /// <summary>The simulator itself: it repeats, detects and shrinks.</summary>
 public sealed class SimulatorSpecs
 {
-    /// <summary>See "Known failures" in docs/internals/testing.md.</summary>
-    private const int KnownFailure = 5;
-
     [Fact]
     [Sampled]
     public void Seeds_that_choose_their_own_features_should_pass()
     {
         var campaign = new Campaign();
-        for (var seed = 0; seed < SampledAttribute.Share(32); seed++)
-            if (seed != KnownFailure) campaign.Add(History.Of(Setup.Of(seed)));
+        for (var seed = 0; seed < SampledAttribute.Share(32); seed++) campaign.Add(History.Of(Setup.Of(seed)));
         campaign.AssertPassed();
     }
 

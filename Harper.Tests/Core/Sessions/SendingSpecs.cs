@@ -29,6 +29,15 @@ public sealed class SendingSpecs
     private static SendingStep Ask(SendingState state, ReplicationPositions? positions, params SubscriptionEntry[] entries) =>
         On(state, positions, new SendingEvent.FrameReceived(new ControlFrame.SubscriptionRequest([.. entries], state.Kind == PeerKind.Ours ? [Peer] : default)));
 
+    /// <summary>A session that has handed the last row of a copy to its socket.</summary>
+    private static SendingState AfterCopy(ReplicationPositions positions, CopyResume? request)
+    {
+        var entry = new SubscriptionEntry(Self, Now - 5) { CopyResume = request };
+        var step = Ask(Start(positions, OursNamed(Peer)), positions, entry, new SubscriptionEntry(Third, 400));
+        Of<SendingEffect.Copy>(step);
+        return On(step.State, positions, SendingEvent.CopySent.Instance).State;
+    }
+
     private static T Of<T>(SendingStep step) where T : SendingEffect => step.Effects.OfType<T>().Single();
 
     [Fact]
@@ -228,6 +237,55 @@ public sealed class SendingSpecs
         Assert.Contains(SendingEffect.StopStream.Instance, step.Effects);
         Of<SendingEffect.SendOriginMap>(step);
         Of<SendingEffect.Stream>(step);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Rule_21_an_own_copy_should_stop_the_stream_but_not_close_the_session_until_a_sent_copy_is_confirmed(bool copying)
+    {
+        var step = On(AfterCopy(Here, new CopyResume(0, null, null, CopyWalk.OrderVersion)), Here, new SendingEvent.OwnCopyChanged(copying));
+        Assert.Equal([SendingEffect.StopStream.Instance], step.Effects);
+
+        Of<SendingEffect.Close>(On(step.State, Here, new SendingEvent.FrameReceived(new ControlFrame.CommittedUpdate(Now))));
+        Of<SendingEffect.Close>(On(step.State, Here, SendingEvent.Tick.Instance, Now + 11_000));
+    }
+
+    [Fact]
+    public void Rule_21_an_own_copy_should_close_the_session_at_once_if_no_confirmation_is_to_come()
+    {
+        var request = new CopyResume(0, null, null, CopyWalk.OrderVersion);
+        var confirmed = On(AfterCopy(Here, request), Here, new SendingEvent.FrameReceived(new ControlFrame.CommittedUpdate(Now))).State;
+        Of<SendingEffect.Close>(On(confirmed, Here, new SendingEvent.OwnCopyChanged(true)));
+
+        var empty = WithHistory with { Head = 0 };
+        Of<SendingEffect.Close>(On(AfterCopy(empty, request), empty, new SendingEvent.OwnCopyChanged(true)));
+    }
+
+    [Fact]
+    public void Rule_21_the_receiver_of_a_resumed_copy_should_get_a_position_to_confirm_when_an_own_copy_stops_the_stream()
+    {
+        // The start position is that of another source, whose log is ahead of this one.
+        var state = AfterCopy(Here, new CopyResume(Now + 500, Dog, Harper.Core.Keys.KeyCodec.FromNumber(3), CopyWalk.OrderVersion));
+        var step = On(state, Here, new SendingEvent.OwnCopyChanged(true));
+        Assert.Equal(SendingPhase.Confirming, step.State.Phase);
+
+        var position = Assert.IsType<ControlFrame.SequenceIdUpdate>(Of<SendingEffect.Send>(step).Frame).Position;
+        Assert.Equal(state.Serving!.After, position);
+        Of<SendingEffect.Close>(On(step.State, Here, new SendingEvent.FrameReceived(new ControlFrame.CommittedUpdate(position))));
+    }
+
+    [Fact]
+    public void Rule_21_an_own_copy_should_not_lose_the_request_that_answers_an_unsolicited_copy()
+    {
+        var trimmed = Here with { Floor = Vector((Third, 500)) };
+        var state = On(AfterCopy(trimmed, request: null), trimmed, new SendingEvent.OwnCopyChanged(true)).State;
+        Assert.Equal(SendingPhase.Confirming, state.Phase);
+
+        state = Ask(state, trimmed).State;
+        Assert.Null(state.WaitingSince);
+        var entry = new SubscriptionEntry(Self, Now) { CopyResume = new CopyResume(0, null, null, CopyWalk.OrderVersion) };
+        Of<SendingEffect.Copy>(Ask(state, trimmed, entry));
     }
 
     [Fact]

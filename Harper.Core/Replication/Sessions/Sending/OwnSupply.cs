@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
+using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
@@ -13,6 +14,9 @@ internal sealed record SupplyState
 
     /// <summary>This node's own copy ended while it sent one to the peer. So this node has more by now than it told the peer.</summary>
     public bool GotMore { get; init; }
+
+    /// <summary>The copy with which the last request was answered, until the peer confirms a position. Its last rows may still be in flight.</summary>
+    public CopyPlan? UnconfirmedCopy { get; init; }
 
     /// <summary>The floor under which the stream was planned; null: the peer was served a copy, or no copy had ended here.</summary>
     public ImmutableDictionary<NodeName, double>? PlannedFloor { get; init; }
@@ -52,8 +56,8 @@ internal static class OwnSupply
     {
         switch (step.State.Phase)
         {
-            // Without the peer's confirmation this node would copy to it again, and two nodes that copy from each other would never come to an end.
-            case SendingPhase.Streaming when step.Given.Giving is not null: step.AwaitConfirmation(); break;
+            // A close could lose the end of the copy or its confirmation, and two nodes that copy from each other would repeat their copies forever.
+            case SendingPhase.Streaming when step.Given.Giving is not null || step.Supply.UnconfirmedCopy is not null: AwaitConfirmation(step); break;
             case SendingPhase.Streaming: step.Dialect.OnOwnCopy(step, copying); break;
             case SendingPhase.Waiting when !copying: SendingTurns.Serve(step); break;
             // The peer was served a copy in spite of this node's own copy, from before the rows that came here since.
@@ -64,11 +68,21 @@ internal static class OwnSupply
     /// <summary>A stream begins, which tells the peer all that this node has.</summary>
     public static void OnToldAll(SendingSteps step) => step.Supply = step.Supply with { GotMore = false };
 
-    public static void OnPlanned(SendingSteps step, bool isStream) => step.Supply = step.Supply with
+    /// <param name="copy">Null if the peer gets a stream.</param>
+    public static void OnPlanned(SendingSteps step, CopyPlan? copy) => step.Supply = step.Supply with
     {
-        PlannedFloor = isStream && step.Moment?.Positions is { Copy: null, HasHistory: true, Floor: { IsEmpty: false } floor } ? floor : null,
+        PlannedFloor = copy is null && step.Moment?.Positions is { Copy: null, HasHistory: true, Floor: { IsEmpty: false } floor } ? floor : null,
         Lacked = step.Moment is { } moment ? new ReplicaState(moment.Positions).LacksAsSource : MissingCause.None,
+
+        // The peer confirms a copy that it has requested, and answers any other with a request. An empty database has no position to confirm.
+        UnconfirmedCopy = step.Dialect.AsksForItsCopies && step.Moment is { Positions.Head: > 0 } ? copy : null,
     };
+
+    /// <summary>After a request for a copy, the peer confirms nothing until it has stored the whole copy.</summary>
+    public static void OnConfirmed(SendingSteps step)
+    {
+        if (step.Supply.UnconfirmedCopy is not null) step.Supply = step.Supply with { UnconfirmedCopy = null };
+    }
 
     /// <summary>Whether the stream was planned after the end of this node's only copy, which a busy node tells its sessions seconds later.</summary>
     public static bool FollowsOnlyCopy(SendingSteps step) =>
@@ -85,6 +99,14 @@ internal static class OwnSupply
 
     /// <summary>Whether a request must wait, because another node is the better source for now, or this node has missed a rewrite.</summary>
     public static bool HoldsBack(SendingSteps step) => (IsIncomplete(step) && !IsOverdue(step)) || AwaitsFirstCopy(step) || ReplacedTables.HoldsBack(step);
+
+    private static void AwaitConfirmation(SendingSteps step)
+    {
+        step.AwaitConfirmation();
+
+        // The end of a resumed copy confirms no position (rule 21), and the stream may have stopped before it sent one.
+        if (step.Supply.UnconfirmedCopy is { Start.Table: not null } resumed) step.Send(new ControlFrame.SequenceIdUpdate(resumed.Then.After));
+    }
 
     /// <summary>
     /// An empty database is about to be copied, which would end the stream at once. The peer would then ask all its other peers anew, for the changes of a

@@ -29,6 +29,7 @@ internal static class SendingConfirmations
     public static void On(SendingSteps step, double position)
     {
         if (!double.IsFinite(position) || step.State.IsRelay) return;
+        OwnSupply.OnConfirmed(step);
         var confirmsCopy = GivenTables.OnConfirmed(step, position);
         if (confirmsCopy && SendingTurns.HasRowFilters(step))
         {
@@ -37,7 +38,7 @@ internal static class SendingConfirmations
             Store(step);
         }
 
-        if (confirmsCopy && step.State.Phase == SendingPhase.Confirming) step.Dialect.EndConfirming(step);
+        if (step.State.Phase == SendingPhase.Confirming && step.Given.Giving is null) step.Dialect.EndConfirming(step);
         if (step.State.Phase != SendingPhase.Ended) Advance(step, position);
     }
 

@@ -56,7 +56,10 @@ internal sealed class SendingSteps(SendingState state, SessionMoment? moment, do
     public void Idle()
     {
         StopStream();
-        State = State with { Phase = SendingPhase.Idle };
+
+        // The wait for a confirmation does not count as time that the next request has waited.
+        var waitingSince = State.Phase == SendingPhase.Confirming ? null : State.WaitingSince;
+        State = State with { Phase = SendingPhase.Idle, WaitingSince = waitingSince };
     }
 
     /// <summary>To Waiting. The stream that runs is stopped.</summary>

@@ -126,7 +126,7 @@ internal static class SendingTurns
     private static void Answer(SendingSteps step, ControlFrame.SubscriptionRequest request, SendAnswer answer, TableFilter before, TableFilter offered)
     {
         step.Dialect.OnServing(step);
-        OwnSupply.OnPlanned(step, answer is SendAnswer.Stream);
+        OwnSupply.OnPlanned(step, (answer as SendAnswer.Copy)?.Plan);
         if (!offered.Includes(before)) GivenTables.Narrow(step, offered);
         GivenTables.Give(step, null);
         Announce(step, request.SetupRequestId);
