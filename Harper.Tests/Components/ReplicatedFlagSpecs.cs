@@ -51,7 +51,10 @@ public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes
 
         var mended = await _a.DoAsync(Application.Saying("mighty", "x").Deployment("mighty", replicated: true));
         Assert.Equal(("Successfully deployed: mighty", null), ((string?)mended["message"], mended["incomplete"]));
-        Assert.DoesNotContain("mighty", await AlarmsAsync(_a) + await AlarmsAsync(_b));
+        Assert.DoesNotContain("mighty", await AlarmsAsync(_b));
+
+        // The refusal of a background offer of the old version may be noted late. The next offer clears it.
+        await Wait.UntilAsync(async () => !(await AlarmsAsync(_a)).Contains("mighty", StringComparison.Ordinal), "the alarm clears");
     }
 
     [Fact]
