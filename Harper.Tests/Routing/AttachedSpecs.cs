@@ -296,12 +296,14 @@ public sealed class AttachedSpecs
     private static async Task<RoutedCluster> FilledAsync(int nodes, int copies)
     {
         var cluster = await RoutedCluster.StartAsync(nodes, new { copies }, options: options => options with { IsBrisk = true });
-        await FillAsync(cluster[1]);
+
+        // Until the replicas have the rows, other nodes neither find nor update them.
+        await FillAsync(cluster[1], replicatedConfirmation: nodes - 1);
         return cluster;
     }
 
-    private static Task<JsonElement> FillAsync(ClusterNode node) =>
-        node.CallAsync(new { operation = "insert", table = "dog", records = Ids.Select(id => new { id, name = "rex", store = id % 3 }) });
+    private static Task<JsonElement> FillAsync(ClusterNode node, int replicatedConfirmation = 0) => node.CallAsync(
+        new { operation = "insert", table = "dog", records = Ids.Select(id => new { id, name = "rex", store = id % 3 }), replicatedConfirmation });
 
     private static Task<JsonElement> FilterAsync(ClusterNode edge, string operation, int store, string hostname = A)
     {
