@@ -23,6 +23,9 @@ public sealed class RemovedWriterSpecs(ThreeNodes nodes) : IClassFixture<ThreeNo
         {
             await Wait.UntilAsync(
                 async () => (await node.CallAsync(new { operation = "cluster_members" })).GetProperty("members").GetArrayLength() == 2, "the node has left");
+
+            // That list omits a node as soon as it begins to drain, but repeats ask it until its record is deleted.
+            await Wait.UntilAsync(() => node.Running.Life.Parts.Others.All.Count == 1, "its record is deleted");
         }
 
         var repeat = await AskAsync(nodes.B, addition, name: name, path: ":9925/repeat");
