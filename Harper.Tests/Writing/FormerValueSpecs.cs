@@ -53,7 +53,9 @@ public sealed class FormerValueSpecs
         await DeclareAsync(cluster[0], "twin", residency, After.Replace("#", index));
         if (nodes > 1) await Task.WhenAll(cluster.UntilProvenAsync("changed"), cluster.UntilProvenAsync("twin"));
         var ids = Enumerable.Range(0, 24).ToList();
-        await InsertAsync(cluster[0], "changed", ids.Where(id => id % 2 == 1).Select(Old));
+
+        // The new types could overtake the rows. The replicas would then report no old values, and correct that only later.
+        await InsertAsync(cluster[0], "changed", ids.Where(id => id % 2 == 1).Select(Old), replicatedConfirmation: nodes - 1);
         await DeclareAsync(cluster[0], "changed", residency, After.Replace("#", index));
         await InsertAsync(cluster[0], "changed", ids.Where(id => id % 2 == 0).Select(New));
         await InsertAsync(cluster[0], "twin", ids.Select(New));
@@ -184,8 +186,8 @@ public sealed class FormerValueSpecs
             await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.EnsureTable(schema.Tables.Single().Spec, Declared: true)])));
     }
 
-    private static Task<JsonElement> InsertAsync(ClusterNode node, string table, IEnumerable<object> records) =>
-        node.CallAsync(new { operation = "insert", table, records });
+    private static Task<JsonElement> InsertAsync(ClusterNode node, string table, IEnumerable<object> records, int replicatedConfirmation = 0) =>
+        node.CallAsync(new { operation = "insert", table, records, replicatedConfirmation });
 
     private static async Task<int> CountAsync(ClusterNode node, string from) =>
         (await node.CallAsync(new { operation = "sql", sql = $"SELECT COUNT(*) AS n FROM data.{from}" }))[0].GetProperty("n").GetInt32();
