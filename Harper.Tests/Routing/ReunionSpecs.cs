@@ -28,6 +28,9 @@ public sealed class ReunionSpecs
         foreach (var node in cluster.Nodes) await TurnOfKeepers(node.Spread.Actors).WaitAsync(TestContext.Current.CancellationToken);
         await WriteAsync("update", "dog", "new", 0);
         await WriteAsync("insert", "placed", "new", 0);
+
+        // Only the returning replica may have old rows.
+        await Wait.UntilAsync(() => VersionOfWriterAt(cluster[1]) >= VersionOfWriterAt(writer), "the remaining replica has the writes");
         await cluster.StartAgainAsync(away);
         await Wait.UntilAsync(
             () => cluster.Nodes.SelectMany(node => node.Spread.All).Select(table => table.Routed)
@@ -58,6 +61,8 @@ public sealed class ReunionSpecs
 
         Task WriteAsync(string operation, string table, string home, int replicatedConfirmation) =>
             writer.CallAsync(new { operation, table, records = ids.Select(id => new { id, home }), replicatedConfirmation });
+
+        double VersionOfWriterAt(ClusterNode node) => RoutedCluster.Routed(node).Table.Database.Engine.Positions.Through.GetValueOrDefault(new(writer.Name));
     }
 
     [Fact]
