@@ -118,6 +118,7 @@ public sealed class SpreadIndexSpecs(SpreadIndexSpecs.Shop shop) : IClassFixture
     public async Task A_node_should_find_its_patch_of_a_partial_row_before_the_replicas_have_it()
     {
         const string question = "'conditions':[{'attribute':'kind','value':'k1'},{'attribute':'n','value':77}]";
+        await UntilPlanAsync(Newest, "wished", shown => shown.Contains("kind+n on the replicas") && !shown.Contains("given up"));
         var id = Enumerable.Range(0, Shop.Size).First(id => id % 4 == 1 && !PartialRow.IsWhole(RoutedCluster.Stored(Cluster[0], id, "wished")!.Value));
         await Cluster[0].CallAsync(new { operation = "pause_link", hostname = "*" });
         await PatchAsync("wished");
@@ -138,7 +139,8 @@ public sealed class SpreadIndexSpecs(SpreadIndexSpecs.Shop shop) : IClassFixture
         await own.InitializeAsync();
         _asker = await own.Cluster.AddAsync(options => options with { Hubs = [own.Cluster[0].Name] });
         await Wait.UntilAsync(
-            async () => _asker.Has("plain", Shop.Size - 1) && await _asker.AnswersAsync(RoutedKennel.Statement("SELECT id FROM keyed")),
+            async () => _asker.Has("plain", Shop.Size - 1) && await _asker.AnswersAsync(RoutedKennel.Statement("SELECT id FROM plain"))
+                && await _asker.AnswersAsync(RoutedKennel.Statement("SELECT id FROM keyed")),
             "the leaf reads the tables");
         foreach (var question in (string[])[Newest, Near + ",'limit':5"])
         {
