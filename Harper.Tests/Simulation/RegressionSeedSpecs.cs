@@ -184,6 +184,7 @@ public sealed class RegressionSeedSpecs
     [InlineData("5:Edges,SmallThresholds,Trim,Purge,Join,Partitions,Stalls,Crashes,Corruption,Swarm")]
 
     // Faults of the simulator's workloads.
+    [InlineData("577686561:SmallThresholds,Trim,Purge,Resync,Partitions,Crashes,CounterRuns,Sql,RaftLogs,Swarm")]
     [InlineData("674777944:Eventual,SmallThresholds,Trim,Join,Partitions,CounterRuns,Sql,EventualUpdates,ActiveActive,Sites")]
     [InlineData("950238:Eventual,Ddl,ListAppend,Snapshots,SmallThresholds,Trim,Purge,Crashes,ClockJumps,ReadErrors,RowLocks,Sql,ActiveActive,Sites")]
     [InlineData("2000236:Eventual,Leaves,Edges,ColdStart,AsyncDurability,SmallThresholds,Trim,Purge,Join,Stalls,Crashes,ClockJumps,"

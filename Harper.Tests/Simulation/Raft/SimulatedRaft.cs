@@ -78,6 +78,7 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
     public override string? FindDifference()
     {
         if (Current is not { IsLeading: true, IsIdle: true }) return "Raft has no leader, or never becomes idle";
+        if (_voters.Any(voter => voter.Term is { IsLeading: true } term && term != Current)) return "A former leader has not stepped down";
         if (Current.Leader.Machine.Decided.Last?.Last is not { } last) return null;
         return Nodes.Find(node => node.VersionOf(last.Origin) != last.Version) is { } behind ? $"A node lacks Raft commits\n{behind}" : null;
     }
