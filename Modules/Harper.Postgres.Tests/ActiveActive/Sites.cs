@@ -96,6 +96,12 @@ public sealed class Sites : IAsyncLifetime
         await Nodes.JoinAllAsync();
         await Wait.UntilAsync(() => Nodes.All.All(node => node.Running.Data!.ClusterRuns(ClusterVersion.V050)), "both nodes know the cluster version");
         await PrepareAsync(Settings());
+
+        // That has created the database, and each site still has to copy it from the other.
+        await Wait.UntilAsync(
+            () => Nodes.All.All(node =>
+                node.Databases.Find(DatabaseName.Data)?.Engine.Positions is { HasHistory: true, Missing: null, Copy: null, Rest: null }),
+            "the first copies have ended");
     }
 
     public ValueTask DisposeAsync() => Nodes.DisposeAsync();
