@@ -26,6 +26,9 @@ public sealed partial class ActiveActivePgbenchSpecs
         await Sites.RunAsync(nodes[0], Sites.Settings());
         var filled = await Kennel.RunAsync(nodes[1].Address, "pgbench", "--initialize", "--quiet", "--foreign-keys");
         Assert.True(filled.Contains("done in", StringComparison.Ordinal), filled);
+
+        // This is the last DDL of pgbench, and DDL waits only a few seconds for the other nodes.
+        foreach (var node in nodes.All) await Sites.ExpectAsync(node, "SELECT count(*) FROM pg_constraint WHERE conname = 'pgbench_history_aid_fkey'", "1");
         var acknowledged = 0;
 
         await Task.WhenAll(nodes.All.Select(node => RunAsync(node, 50)));

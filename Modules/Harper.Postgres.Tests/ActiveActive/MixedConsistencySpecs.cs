@@ -14,6 +14,7 @@ public sealed class MixedConsistencySpecs(Sites sites) : IClassFixture<Sites>
         await RunAsync(
             sites.Office, "CREATE TABLE ledger (n int) WITH (consistency = cluster); CREATE TABLE item (id serial); CREATE VIEW listed AS TABLE item",
             "CREATE FUNCTION items() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM item'");
+        await sites.UntilReservedAsync();
         var locks = sites.Shop.Running.Data!.Writes.Agreed!.Locks;
         var requests = locks.Requests;
 
@@ -23,8 +24,8 @@ public sealed class MixedConsistencySpecs(Sites sites) : IClassFixture<Sites>
             "SET harper.read = local", "BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE item; COMMIT"));
 
         Assert.Equal(requests, locks.Requests);
-        await RunAsync(
-            sites.Office, "CREATE FUNCTION entries() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM ledger'", "INSERT INTO ledger VALUES (1)");
+        await sites.PrepareAsync("CREATE FUNCTION entries() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM ledger'");
+        await RunAsync(sites.Office, "INSERT INTO ledger VALUES (1)");
         Assert.Equal("1; SELECT 1", await AskAsync(sites.Shop, "SELECT entries()"));
     }
 
@@ -39,6 +40,7 @@ public sealed class MixedConsistencySpecs(Sites sites) : IClassFixture<Sites>
 
         await RunAsync(first, "COMMIT");
         await renaming;
+        await sites.UntilReplicatedAsync();
 
         Assert.Contains("error 55P03", await AskAsync(sites.Shop, "BEGIN; LOCK moving NOWAIT"));
     }
@@ -46,7 +48,7 @@ public sealed class MixedConsistencySpecs(Sites sites) : IClassFixture<Sites>
     [Fact]
     public async Task A_deadlock_between_local_locks_and_those_of_the_leader_should_end()
     {
-        await RunAsync(sites.Office, "CREATE TABLE account (n int) WITH (consistency = cluster); CREATE TABLE cart (n int)");
+        await sites.PrepareAsync("CREATE TABLE account (n int) WITH (consistency = cluster); CREATE TABLE cart (n int)");
         using PgProbe first = await PgProbe.LogInAsync(sites.Shop.Address), second = await PgProbe.LogInAsync(sites.Shop.Address);
         await RunAsync(first, "BEGIN; LOCK account");
         await RunAsync(second, "BEGIN; LOCK cart");

@@ -93,8 +93,8 @@ public sealed class PartitionedSiteSpecs(Sites sites) : IClassFixture<Sites>
     [Fact]
     public async Task Generated_columns_should_follow_the_merged_row()
     {
-        await RunAsync(
-            sites.Office, "CREATE TABLE lot (id int PRIMARY KEY, cost int, units int, price int GENERATED ALWAYS AS (cost / units) STORED)",
+        await sites.PrepareAsync(
+            "CREATE TABLE lot (id int PRIMARY KEY, cost int, units int, price int GENERATED ALWAYS AS (cost / units) STORED)",
             "CREATE INDEX ON lot (price); INSERT INTO lot VALUES (1, 100, 10), (2, 100, 2)");
 
         await sites.PartitionedAsync(async () =>

@@ -166,7 +166,7 @@ public sealed class SequenceRecoverySpecs
     {
         var sites = new Sites();
         await sites.InitializeAsync();
-        await RunAsync(sites.Office, Table);
+        await sites.PrepareAsync(Table);
         await RunAsync(sites.Shop, Sales);
         await sites.UntilReplicatedAsync();
         return sites;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Tests.Support;
@@ -87,6 +88,20 @@ public sealed class Sites : IAsyncLifetime
             "both sites have all writes");
 
         static ImmutableDictionary<NodeName, double> VectorOf(LocalNode node) => node.Databases.Find(DatabaseName.Data)?.Engine.Positions.Through ?? [];
+    }
+
+    /// <summary>Waits until both sites have values of all sequences. DDL waits only three seconds for that.</summary>
+    internal async Task UntilReservedAsync()
+    {
+        await UntilReplicatedAsync();
+        await Wait.UntilAsync(() => Nodes.All.All(HasRanges), "both sites have reserved their ranges");
+
+        static bool HasRanges(LocalNode node)
+        {
+            var database = node.Databases.Find(DatabaseName.Data)!;
+            var sequences = node.Running.Data!.Writes.Agreed!.Sequences;
+            return LocalSequence.AllIn(database.Engine.Catalog.Schema).Values.All(one => sequences.Of(database, one).Supply(one).Left > 0);
+        }
     }
 
     public async ValueTask InitializeAsync()
