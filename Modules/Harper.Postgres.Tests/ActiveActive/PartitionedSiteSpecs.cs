@@ -107,6 +107,7 @@ public sealed class PartitionedSiteSpecs(Sites sites) : IClassFixture<Sites>
         await sites.ExpectAsync("SELECT * FROM lot WHERE price = 50", "1|400|8|50");
         await sites.ExpectAsync(Violations, "1|GENERATED");
         await RunAsync(sites.Shop, "UPDATE lot SET units = 4 WHERE id = 2", "ALTER TABLE lot ADD twice int GENERATED ALWAYS AS (2 * units) STORED");
+        await sites.UntilReplicatedAsync();
         await RunAsync(sites.Office, "ALTER TABLE lot ALTER price DROP EXPRESSION", "UPDATE lot SET units = units + 1");
         await sites.ExpectAsync("SELECT price, twice FROM lot ORDER BY id", "50|18; 100|10");
         await sites.ExpectAsync(Violations, "0|null");
