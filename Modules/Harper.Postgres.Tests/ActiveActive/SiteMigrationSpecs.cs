@@ -64,6 +64,7 @@ public sealed class SiteMigrationSpecs(Sites sites) : IClassFixture<Sites>
             answers.Add(await AskAsync(sites.Office, $"ALTER TABLE price {change}"));
         await RunAsync(sites.Shop, "INSERT INTO price VALUES (1, 5)");
         sites.Nodes.MendAll();
+        await sites.Nodes.UntilInStepAsync();
         await sites.UntilReplicatedAsync();
 
         Assert.All(answers, answer => Assert.Matches($"^error 55000 .* without {sites.Shop.Address}", answer));
