@@ -33,7 +33,7 @@ public sealed class ClusterSlotSpecs(Voters voters) : IClassFixture<Voters>
 
         await leader.StartAgainAsync();
         await voters.UntilReplicatedAsync();
-        Assert.Equal("insert moved 3", await PeekAsync(leader.Address, "moved"));
+        Assert.Equal("insert moved 3", await PeekWhenReleasedAsync(leader.Address, "moved"));
     }
 
     [Fact]

@@ -74,6 +74,7 @@ public sealed class PublicationSpecs(Kennel kennel) : IClassFixture<Kennel>
 
         await ExpectAsync(_node, "SELECT active FROM pg_replication_slots WHERE slot_name = 'resumed'", "f");
         Assert.Equal("delete 2|null|null", await PeekAsync(_node.Address, "resumed"));
+        await ExpectAsync(_node, "SELECT active FROM pg_replication_slots WHERE slot_name = 'resumed'", "f");
         await RunAsync(_node, "SELECT pg_replication_slot_advance('resumed', pg_current_wal_lsn())", "TRUNCATE resumed");
         Assert.Equal("truncate resumed", await PeekAsync(_node.Address, "resumed"));
         await RunAsync(_node, Create("kept"), "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'resumed'");

@@ -28,6 +28,21 @@ internal sealed class SlotConsumer(string host, string slot, string user = "admi
         return await consumer.NextAsync();
     }
 
+    /// <summary>The same, once the previous consumer's session has released the slot. The node waits only a second for that.</summary>
+    public static async Task<string> PeekWhenReleasedAsync(string host, string slot, NpgsqlLogSequenceNumber? start = null)
+    {
+        var answer = "";
+        await Wait.UntilAsync(IsReleasedAsync, $"the slot {slot} is released", seen: () => answer);
+        return answer;
+
+        async Task<bool> IsReleasedAsync()
+        {
+            await using var consumer = new SlotConsumer(host, slot) { End = start };
+            answer = await consumer.NextAsync();
+            return !answer.StartsWith("error 55006", StringComparison.Ordinal);
+        }
+    }
+
     /// <summary>The changes of the next transaction, or the error.</summary>
     public async Task<string> NextAsync()
     {

@@ -52,7 +52,7 @@ public sealed class SlotGapSpecs(Kennel kennel) : IClassFixture<Kennel>
             await node.StartAgainAsync();
         }
 
-        Assert.StartsWith("error 55000: can no longer get changes", await PeekAsync(node.Address, name));
+        Assert.StartsWith("error 55000: can no longer get changes", await PeekWhenReleasedAsync(node.Address, name));
         await ExpectAsync(node, $"SELECT wal_status FROM pg_replication_slots WHERE slot_name = '{name}'", "lost");
         await node.UntilRaisedAsync($"'data.{name}' cannot be read on this node");
 
@@ -101,11 +101,7 @@ public sealed class SlotGapSpecs(Kennel kennel) : IClassFixture<Kennel>
         // A failed attempt must not confirm its position.
         foreach (var slot in slots.Concat(slots)) Assert.Contains("is not in this node's log", await ResumeAsync(slot, received[slot]));
 
-        async Task<string> ResumeAsync(string slot, ulong start)
-        {
-            await using var consumer = new SlotConsumer(node.Address, slot) { End = new NpgsqlLogSequenceNumber(start) };
-            return await consumer.NextAsync();
-        }
+        Task<string> ResumeAsync(string slot, ulong start) => PeekWhenReleasedAsync(node.Address, slot, new NpgsqlLogSequenceNumber(start));
     }
 
     [Fact]
