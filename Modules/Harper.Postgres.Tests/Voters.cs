@@ -2,6 +2,7 @@ using System.Text.Json;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Records;
 using Harper.Tests.Support;
 using Xunit;
@@ -87,6 +88,7 @@ public sealed class Voters : IAsyncLifetime
         Nodes.ForEach(node => node.GiveKey());
         await Task.WhenAll(Nodes.Select(node => node.StartAndWaitAsync()));
         await JoinAsync(Nodes);
+        await Wait.UntilAsync(() => Nodes.TrueForAll(node => node.Running.Data!.ClusterRuns(ClusterVersion.V050)), "all nodes know the cluster version");
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(Nodes.Select(node => node.DisposeAsync().AsTask()));

@@ -22,6 +22,7 @@ public sealed class ClusterSlotSpecs(Voters voters) : IClassFixture<Voters>
         Assert.StartsWith("error 55006", await PeekAsync(others[0].Address, "moved"));
 
         await leader.StopAsync();
+        await Voters.LeaderAsync(others);
         await RunAsync(others[1], "INSERT INTO moved VALUES (3)");
         await using (var second = new SlotConsumer(others[0].Address, "moved") { End = first.End })
         {
