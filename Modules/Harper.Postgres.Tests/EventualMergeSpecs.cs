@@ -169,6 +169,9 @@ public sealed class EventualMergeSpecs(EventualMergeSpecs.Partition partition) :
             await Office.RunAsync([Tables, .. Rows]);
             await ExpectAsync("SELECT (SELECT count(*) FROM item), (SELECT count(*) FROM spread), (SELECT count(*) FROM busy_spread)", "13|3|3");
 
+            // Other nodes may have answered for the sharded tables. This is the last table that every node stores.
+            await ExpectAsync("SELECT count(*) FROM busy", "3");
+
             Nodes.CutOff(Nodes[2]);
             await Shop.RunAsync("UPDATE item SET stock = 99 WHERE id = 7");
             await Office.RunAsync(
