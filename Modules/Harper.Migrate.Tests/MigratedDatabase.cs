@@ -63,7 +63,20 @@ internal sealed class MigratedDatabase(MigrationServers servers, string name) : 
     public async Task CatchUpAsync(int seconds = Wait.Seconds)
     {
         var position = await SourceAsync("SELECT pg_logical_emit_message(true, '', '') - '0/0'");
-        await UntilAsync(async () => await TargetAsync($"SELECT lsn >= {position} FROM harper_migrate.state") == "t", "the target catches up", seconds);
+        await UntilAsync(HasArrivedAsync, "the target catches up", seconds);
+
+        async Task<bool> HasArrivedAsync()
+        {
+            try
+            {
+                return await TargetAsync($"SELECT lsn >= {position} FROM harper_migrate.state") == "t";
+            }
+            catch (Npgsql.PostgresException error) when (error.SqlState == "57P03")
+            {
+                // A node that has restarted has no leader yet.
+                return false;
+            }
+        }
     }
 
     public async Task StopAsync()
