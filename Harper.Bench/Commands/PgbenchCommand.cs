@@ -38,6 +38,7 @@ internal static class PgbenchCommand
     private static readonly Option<string> Baseline = new("--baseline") { Description = "A revision, or the folder of a build, to measure as well" };
     private static readonly Option<bool> PreparedOnly = new("--prepared-only") { Description = "Skips the runs with the simple query protocol" };
     private static readonly Option<bool> WritesOnly = new("--writes-only") { Description = "Skips the runs of pgbench -S" };
+    private static readonly Option<bool> FirstMinute = new("--first-minute") { Description = "Also measures the first minute, without a warm-up" };
 
     private static readonly Option<string> InitSteps = new("--init-steps")
     {
@@ -48,7 +49,7 @@ internal static class PgbenchCommand
     public static Command Create() =>
         new("pgbench", "pgbench with 12 clients on one node and on three, against PostgreSQL alone and with two standbys")
         {
-            Nodes, Scale, Warehouses, Seconds, InitSteps, Baseline, PreparedOnly, WritesOnly,
+            Nodes, Scale, Warehouses, Seconds, InitSteps, Baseline, PreparedOnly, WritesOnly, FirstMinute,
         };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
@@ -76,6 +77,13 @@ internal static class PgbenchCommand
                 {
                     var loaded = $"| `pgbench -i -I {steps} -s {parse.GetValue(Scale)}` | {nodes} | {Filled(ours)} | {Filled(theirs)} | |";
                     Console.WriteLine(earlier is null ? loaded : $"{loaded} {Filled(earlier)} | |");
+                }
+
+                if (hasAccounts && parse.GetValue(FirstMinute))
+                {
+                    var workload = new PgbenchWorkload(IsSelectOnly: false, "prepared");
+                    var figures = banks.ConvertAll(bank => pgbench.Measure(bank, workload, Clients, Scaled(60)));
+                    Console.WriteLine(Format($"{workload}, first minute after a start", nodes, figures));
                 }
 
                 foreach (var (workload, warmUp) in hasAccounts ? Workloads : [])
@@ -124,9 +132,7 @@ internal static class PgbenchCommand
             // The speed of a shared machine changes within seconds, so the systems take turns.
             var turns = Enumerable.Range(0, Turns).Select(_ => banks.ConvertAll(TakeTurn)).ToList();
             var medians = banks.Select((_, index) => Median(turns.Select(turn => turn[index]))).ToList();
-            var (own, other) = (medians[0], medians[1]);
-            var row = $"| {name} | {nodes} | {Cell(own)} | {Cell(other)} | {own.PerSecond / other.PerSecond:0.00} |";
-            return medians is [_, _, var earlier] ? $"{row} {Cell(earlier)} | {own.CpuMilliseconds / earlier.CpuMilliseconds:0.00} |" : row;
+            return Format(name, nodes, medians);
 
             // While it waits for its turn, an idle node gives back its heap and most of its caches.
             TransferFigures TakeTurn(IBank bank)
@@ -135,6 +141,13 @@ internal static class PgbenchCommand
                 return measure(bank, seconds);
             }
         }
+    }
+
+    private static string Format(string name, int nodes, List<TransferFigures> figures)
+    {
+        var (own, other) = (figures[0], figures[1]);
+        var row = $"| {name} | {nodes} | {Cell(own)} | {Cell(other)} | {own.PerSecond / other.PerSecond:0.00} |";
+        return figures is [_, _, var earlier] ? $"{row} {Cell(earlier)} | {own.CpuMilliseconds / earlier.CpuMilliseconds:0.00} |" : row;
     }
 
     private static TransferFigures Median(IEnumerable<TransferFigures> turns) => turns.OrderBy(turn => turn.PerSecond).ElementAt(Turns / 2);
