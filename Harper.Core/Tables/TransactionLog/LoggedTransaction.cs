@@ -47,7 +47,8 @@ public readonly record struct LoggedChange(Change Change, bool IsStub, HeldKind 
     }
 
     /// <summary>
-    /// The stub has kept its value and goes to our nodes as a whole change, because one of them may have won a conflict against it (rule 38).
+    /// The stub has kept its value and goes to our nodes as a whole change. They may not show the newer change yet (rule 9), and one of them may have won a
+    /// conflict against it (rule 38).
     /// </summary>
     internal bool IsPassedOn
     {

@@ -40,9 +40,48 @@ public sealed class RemoteTransactionSpecs : IDisposable
         _database.Receive(A, 500, 0, Put("k", ("x", "older")), Put("l", ("x", 1)));
         var entry = _database.Log()[1];
         Assert.Equal([true, false], entry.Changes.Select(change => change.IsStub));
-        Assert.Equal(0, entry.Changes[0].Change.Value.Shape.Count);
         Assert.Equal("id=k x=newer", _database.Read("k"));
         Assert.Equal("id=l x=1", _database.Read("l"));
+    }
+
+    /// <summary>Rules 8, 9.</summary>
+    [Fact]
+    public void A_peer_that_defers_the_newer_write_of_a_relay_should_show_the_write_that_lost_against_it()
+    {
+        using var peer = new TestDatabase(self: B);
+        _database.Write(Insert("deleted", ("x", "first")), Insert("put", ("x", "first")));
+        _database.Now += 90_000;
+        _database.Write(Delete("deleted"), Delete("put"));
+        var version = peer.Now + 500;
+        _database.Receive(A, version, 0, Remove("deleted"), Put("put", ("x", "older")));
+
+        Forward(peer);
+        Assert.Equal(version, peer.Engine.Positions.VisibleVector[A]);
+        Assert.Null(peer.Read("deleted"));
+        Assert.Equal("id=put x=older", peer.Read("put"));
+
+        peer.Now += 90_000;
+        peer.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.Null(peer.Read("put"));
+    }
+
+    /// <summary>Rule 9: the newer change came out of order, so the peer's vector reaches the older one first.</summary>
+    [Fact]
+    public void A_change_that_lost_against_a_later_one_of_its_origin_should_keep_its_value()
+    {
+        _database.Receive(A, 600, double.NaN, Put("k", ("x", "newer")));
+        _database.Receive(A, 500, 0, Put("k", ("x", "older")));
+        var logged = Assert.Single(_database.Log()[^1].Changes);
+        Assert.Equal((true, "id=k x=older"), (logged.IsPassedOn, Text(logged.Change.Value)));
+    }
+
+    private void Forward(TestDatabase peer)
+    {
+        foreach (var entry in _database.Log())
+        {
+            var sent = entry.Changes.Where(logged => !logged.IsStub || logged.IsPassedOn).Select(logged => logged.Change);
+            peer.Receive(entry.Stamp.Origin, entry.Stamp.Version, entry.Previous, [.. sent]);
+        }
     }
 
     /// <summary>Rule 11.</summary>

@@ -110,9 +110,8 @@ internal sealed class TransactionChanges
     }
 
     /// <summary>
-    /// Merges every change into its row. A change that lost against a newer one is logged without its value (rule 9), because the newer one is in the log too,
-    /// or will be. A change that a copy had brought already, beyond the copy's vector, changes nothing but is logged whole, because the log does not have it
-    /// yet. The value is also kept for a third node that may have won a conflict against it (rule 38).
+    /// Merges every change into its row. A change that lost against a newer one is logged as a stub, which keeps its value if a peer may need it (rules 9, 38).
+    /// A change that a copy had brought already, beyond the copy's vector, changes nothing but is logged whole, because the log does not have it yet.
     /// </summary>
     /// <param name="inOrder">It came in the order of its origin, so it is no merged row of a copy.</param>
     /// <param name="earlier">The schema before the transaction's own declarations.</param>
@@ -121,6 +120,9 @@ internal sealed class TransactionChanges
         var logged = ImmutableArray.CreateBuilder<LoggedChange>(_changes.Count);
         anyChanged = false;
         var capture = RowImageCapture.For(_group, stamp, earlier);
+
+        // A peer that reads this entry accepts its session token, even while it lacks or defers a newer change. Tokens do not cover the system database.
+        var meetsTokens = inOrder && !_group.State.Name.IsSystem;
 
         // The indexes differ if changes were left out, or if this is a piece of the transaction.
         var evaluated = Received?.Evaluated is { } kept && kept.Length == _changes.Count ? kept : null;
@@ -143,7 +145,7 @@ internal sealed class TransactionChanges
 
             // A reader of this log needs an outdated declaration for the rows that follow it (rule 54).
             var isWhole = changed || row is null || row.Table.IsSchema || Shows(row.Current, stamp) || CounterRuns.Counts(row.Current, change.Value, stamp);
-            logged.Add(isWhole ? new LoggedChange(change, false, HeldOf(_group, change)) : Superseded(change, stamp, isWanted));
+            logged.Add(isWhole ? new LoggedChange(change, false, HeldOf(_group, change)) : Superseded(change, stamp, isWanted || meetsTokens));
             if (_group.Watched(change.Table) is { IsDefault: false } watched) logged[i] = logged[i] with { Note = NoteOf(watched, i, was, stamp) };
             if (capture is not null && row is not null) logged[i] = logged[i] with { Images = capture.Of(row, was) };
             row?.Table.Rules.Log(_group, row, was, stamp, changed, logged);
