@@ -54,6 +54,9 @@ internal sealed class SimulatedConsumer
         {
             LogCursor.RequireReadable(Node.Engine, _slot);
             if (_slot.EndOf(positions) < _slot.Confirmed) return false;
+
+            // A node that was rolled back to before the publication refuses to start a stream, so the consumer tries again later.
+            if (Node.Engine.Catalog.Schema.Publications.IsEmpty) return false;
             (_engine, _rows) = (Node.Engine, _committed);
             _decoder = new LogicalDecoder(_engine, new LogCursor(_engine, ReadEntries, _slot, _slot.Confirmed), _slot, Publications);
             _stream = _decoder.Read().GetEnumerator();
