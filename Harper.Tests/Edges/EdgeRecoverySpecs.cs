@@ -203,6 +203,22 @@ public sealed class EdgeRecoverySpecs
         Assert.DoesNotContain(Stream(edge, Edge).SelectMany(entry => entry.Changes), logged => logged.Change.Kind == ChangeKind.Delete);
     }
 
+    [Theory]
+    [InlineData(0, 0, "store=1")]
+    [InlineData(-1, 0, "")]
+    [InlineData(0, -1, "")]
+    public void An_edge_should_take_back_a_row_that_it_gave_away_only_if_its_hub_has_lost_that_write(int applied, int received, string expected)
+    {
+        var (edge, put) = (Open(Edge), new CopiedChange(Put(1, store: 1), new(Now - 20, Hub)));
+        Take(edge, Hub, put.Stamp, put.Change);
+        var left = Write(edge, Patch(1, "store", 2));
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [new(new(Put(1, store: 2), left), Leaves: true)], null)], Now);
+
+        Bring(edge, Hub, Sweep((Hub, Now - 20), (Edge, left.Version + applied)) with { TakenUpTo = left.Version + received }, put);
+
+        Assert.Equal(expected, TextOf(edge, 1));
+    }
+
     [Fact]
     public void A_hub_should_quarantine_a_write_to_a_row_that_the_edge_has_just_given_away()
     {

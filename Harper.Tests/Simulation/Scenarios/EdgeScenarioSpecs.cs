@@ -32,6 +32,33 @@ public sealed class EdgeScenarioSpecs
             Assert.All(cluster.Nodes, node => Assert.Null(ledger.FindDifference(node)));
         });
 
+    [Fact]
+    public void An_edge_should_get_a_row_back_if_its_hub_has_lost_the_write_that_gave_it_away() =>
+        Scenario.Run(Feature.Edges | Feature.DiskRollback | Feature.Trim, 4, (_, cluster) =>
+        {
+            var (hub, edge) = (cluster.Nodes[0], cluster.Nodes[^1]);
+            var ledger = new RowLedger(new("stock"));
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, edge.Index % EdgeWorkload.Stores));
+            ledger.Send(edge, [put]);
+            cluster.Pass(3000);
+            var disk = hub.Backup();
+            cluster.Isolate(hub);
+            cluster.Isolate(edge);
+            cluster.Mend(hub, edge);
+            cluster.Mend(edge, hub);
+            cluster.Pass(30_000);
+            ledger.Send(edge, [ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, EdgeWorkload.Stores))]);
+            cluster.Until("the edge has removed the row", () => RowText.Stored(edge, ledger.Table, put.Key) is { IsGoneHere: true });
+            edge.Commit(new CommitRequest.TrimLog(edge.Engine.Positions.Head));
+
+            cluster.Restart(hub, () => hub.SetBack(disk));
+
+            cluster.Until("the edge has the row again", () => RowText.Stored(edge, ledger.Table, put.Key) is { Alive: true });
+            ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
+            Recovery.Run(cluster);
+            Assert.All(cluster.Nodes, node => Assert.Null(ledger.FindDifference(node)));
+        });
+
     /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>
     [Fact]
     public void An_edge_that_has_missed_a_delete_should_not_bring_its_row_back_through_a_repaired_hub() =>

@@ -22,6 +22,7 @@ internal static class EdgeSweep
         if (!group.State.Tables.TryGetValue(range.Table, out var table) || !table.Definition.Allows(TableFeature.RowFilter)) return 0;
         var listed = request.Changes.Select(each => each.Copied.Change.Key).ToHashSet();
         var isAhead = range is { UpTo: null, Ends: false };
+        RemoveTombstonesOfLostWrites(group, table, request, sweep);
         var removed = RemoveDeletedValues(group, table, request, sweep);
         foreach (var key in KeysOf(group, table, range, isAhead ? AheadAtOnce : int.MaxValue).Where(key => !listed.Contains(key)).ToList())
         {
@@ -43,6 +44,24 @@ internal static class EdgeSweep
         }
 
         return removed;
+    }
+
+    /// <summary>
+    /// The private tombstone of a row that the edge has given away protects it from a lagging hub (rule 49). A hub whose vector covers that write, but whose
+    /// row lacks it, does not lag: the write was lost in a rollback, and the edge cannot send it again. The tombstone would keep the row out forever.
+    /// </summary>
+    private static void RemoveTombstonesOfLostWrites(CommitGroup group, TableState table, CommitRequest.FilteredRows request, RowSweep sweep)
+    {
+        // Such a table also has private tombstones for the rows that a client has deleted on this node only.
+        if (table.Definition.IsThinned) return;
+        var self = group.State.Self;
+        var covered = Math.Min(sweep.TakenUpTo, sweep.Vector.GetValueOrDefault(self));
+        var copiedRows = request.Changes.Where(each => !each.Leaves).GroupBy(each => each.Copied.Change.Key, each => each.Copied.Stamp);
+        foreach (var stamps in copiedRows)
+        {
+            if (group.Find(table, stamps.Key) is not { Current: { IsGoneHere: true, Base: var left } } row) continue;
+            if (left.Origin == self && left.Version <= covered && !stamps.Contains(left)) EdgeResolution.Drop(group, row, givenAway: null);
+        }
     }
 
     /// <summary>A row that consists of patches on the hub has lost its older values to a delete whose tombstone is purged (rule 2).</summary>
