@@ -2,6 +2,7 @@ using Harper.Core.Commit;
 using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Membership;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Memory;
@@ -91,6 +92,38 @@ public sealed class EdgeLocalWriteSpecs
         Assert.Equal("", Text());
     }
 
+    [Theory]
+    [InlineData(false, "n=7 open=1 store=1")]
+    [InlineData(true, "")]
+    public void A_write_that_was_trimmed_from_the_log_should_keep_its_row_unless_a_hub_has_confirmed_it(bool isConfirmed, string expected)
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 1));
+        Write([7]);
+        if (isConfirmed) Update(new PositionUpdate.Confirmed(Hub, _edge.Positions.Head));
+        _edge.Commit([new CommitRequest.TrimLog(_edge.Positions.Head)], Now);
+
+        Remove(byCopy: false);
+        Assert.Equal((expected, !isConfirmed), (Text(), _edge.Positions.Hubs.GetValueOrDefault(Hub).NeedsCopy));
+        Remove(byCopy: true);
+        Assert.Equal("", Text());
+    }
+
+    [Fact]
+    public void A_write_that_a_new_filter_allows_should_keep_its_row_until_the_hub_has_confirmed_the_copy()
+    {
+        var wider = new RowFilter(Edge, Filter.Down, Filter.Down);
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        Write([7]);
+        Update(new PositionUpdate.Confirmed(Hub, _edge.Positions.Head));
+        Update(new PositionUpdate.FiltersRows(Hub, wider));
+
+        Remove(byCopy: false, wider);
+        Assert.Equal("n=7 open=0 store=1", Text());
+        Update(new PositionUpdate.Given(Hub, TableFilter.All));
+        Remove(byCopy: false, wider);
+        Assert.Equal("", Text());
+    }
+
     private static EncodedRecord Order(byte open) => new(new Shape(["store", "open"]), new byte[] { 1, open });
 
     private static EncodedRecord Value(string name, byte[] value) => new(new Shape([name]), value);
@@ -102,6 +135,8 @@ public sealed class EdgeLocalWriteSpecs
         Assert.IsType<CommitResult.Applied>(_edge.Commit([request], Now).Results[0]);
     }
 
+    private void Update(PositionUpdate update) => _edge.Commit([new CommitRequest.Positions([update])], Now);
+
     private void Write(byte[] n)
     {
         var request = new CommitRequest.Local([new LocalWrite(Table, Key, WriteMode.Patch, Value("n", n))], null);
@@ -109,12 +144,13 @@ public sealed class EdgeLocalWriteSpecs
     }
 
     /// <summary>The hub has given the row to another store, and its vector has passed all writes of the edge.</summary>
-    private void Remove(bool byCopy)
+    private void Remove(bool byCopy, RowFilter? filter = null)
     {
+        filter ??= Filter;
         const double Later = Now + 100;
         var leaving = new FilteredChange(new CopiedChange(RowSifting.StubOf(Table, Key).Change, new Stamp(Later, Hub)), Leaves: true);
         var sweep = new RowSweep(new RowRange(Table, null, null, Ends: true), [new(Hub, Later), new(Edge, Later)], Later, IsGiven: true, []);
-        var request = byCopy ? new CommitRequest.FilteredRows(Filter, Hub, [], sweep) : new CommitRequest.FilteredRows(Filter, Hub, [leaving], null);
+        var request = byCopy ? new CommitRequest.FilteredRows(filter, Hub, [], sweep) : new CommitRequest.FilteredRows(filter, Hub, [leaving], null);
         Assert.IsType<CommitResult.Applied>(_edge.Commit([request], Later).Results[0]);
     }
 

@@ -200,6 +200,13 @@ internal static class EdgeResolution
         // The hub has not had the change that gives the row away. It will speak again, and until then a copy may need the row to bring that change.
         var givenAway = GivenAwayAt(group, row, condition);
         if (givenAway > stamp) return false;
+        if (GivenMarks.AwaitsCopy(group, row, request.Via, receipt))
+        {
+            // A hub that has the write already does not name the row again, so only a copy from that hub can remove it.
+            if (group.Positions.Copy?.Source != request.Via) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
+            return false;
+        }
+
         Drop(group, row, isRefusal ? null : givenAway);
         return true;
     }

@@ -69,6 +69,25 @@ internal static class GivenMarks
         return !sent.Matches(current) || (!sendsWhatItReceives && HubMadeItMatch(group, table, sent, current, last));
     }
 
+    /// <summary>Whether the row has a write that no stream will send. Only a full copy to the hub brings it there, and that copy reads the row.</summary>
+    /// <param name="receipt">The version of a write to this row that the hub has named; 0: it has named none.</param>
+    public static bool AwaitsCopy(CommitGroup group, PendingRow row, NodeName hub, double receipt)
+    {
+        if (row.Current is not { HasValues: true } current) return false;
+        var (self, table, positions) = (group.State.Self, row.Table.Name, group.Positions);
+        var atHub = Math.Max(receipt, positions.GivenWhole.Of(hub, table));
+        var last = LastWriteOf(self, current);
+        if (last.Version <= atHub) return false;
+
+        // The former filter may have withheld the write, and the hub's vector has passed over it since.
+        var owesTable = positions.Given.GetValueOrDefault(hub)?.Allows(table) == false;
+        if (owesTable && !Reaches(group, row, last)) return true;
+
+        var confirmed = positions.RowFilters.Keys.Select(peer => positions.Confirmed.GetValueOrDefault(peer)).Append(atHub).Max();
+        var floor = positions.Floor.GetValueOrDefault(self);
+        return current.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > confirmed && stamp.Version <= floor);
+    }
+
     /// <summary>Whether the edge sends a write to a row whose earlier write it has not sent. The new mark would hide that one, so both must be sent.</summary>
     public static bool FollowsUnsentWrite(CommitGroup group, PendingRow row, Row? before, Stamp stamp)
     {
