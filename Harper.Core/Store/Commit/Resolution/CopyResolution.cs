@@ -171,6 +171,7 @@ internal static class CopyResolution
             var dueAt = DueTime(group, ofRow);
             if (dueAt > group.Now && !Agreement.AgreedOrigin.Is(copied.Stamp.Origin))
             {
+                if (!fromOriginal && IsFolded(group, copied)) continue;
                 QuarantineResolution.SetCopiedAside(group, copied, source, "its version is ahead of this node's clock", dueAt);
                 continue;
             }
@@ -259,6 +260,17 @@ internal static class CopyResolution
         foreach (ref readonly var copied in changes) ofRow = Math.Max(ofRow, copied.Stamp.Version - aheadMs);
         if (ofRow <= group.Now || group.State.Tables.GetValueOrDefault(first.Change.Table) is not { Definition.Declaration: not null } table) return ofChange;
         return group.Find(table, first.Change.Key).Current?.Base >= first.Stamp ? ofChange : ofRow;
+    }
+
+    /// <summary>
+    /// Whether the counter here has folded this increment before the clock was set back. Without watermarks only the settled vector shows that, and the
+    /// vector proves nothing about a change that comes out of the quarantine.
+    /// </summary>
+    private static bool IsFolded(CommitGroup group, in CopiedChange copied)
+    {
+        if (copied.Change.Kind != ChangeKind.Patch || !group.State.Tables.TryGetValue(copied.Change.Table, out var table)) return false;
+        var row = group.Find(table, copied.Change.Key);
+        return RowHealing.IsAddedUp(group, row, row.Stored, copied);
     }
 
     /// <summary>Merges a row of a copy that was set aside.</summary>
