@@ -111,6 +111,57 @@ public sealed class CopyRecoverySpecs
         Assert.Equal("id=a n=7", database.Read("a"));
     }
 
+    /// <summary>Beside a Harper node, a counter has no watermarks.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_folded_increment_that_is_copied_after_the_clock_was_set_back_should_count_once(bool isBesideHarper)
+    {
+        using var database = new TestDatabase();
+        var harper = new NodeName("harper");
+        if (isBesideHarper) database.Commit(TestDatabase.FromOriginal(harper, harper, 50, 50, Records.Put("b")));
+        var put = new CopiedChange(Records.Put("a", ("n", 1)), new Stamp(100, Other));
+        var increment = new CopiedChange(Records.Patch("a", ("n", Records.Add(2))), new Stamp(database.Now, Other));
+        database.Receive(Other, 100, 0, put.Change);
+        database.Receive(Other, increment.Stamp.Version, 100, increment.Change);
+        database.Commit(new CommitRequest.Settle(database.Engine.Positions.Head));
+
+        database.Now -= 90_000;
+        database.Commit(new CommitRequest.CopyChunk([put, increment], CopyFrom(Peer, database.Engine.Positions.Through)));
+        database.Now += 90_000;
+        database.Commit(new CommitRequest.ReleaseQuarantine());
+
+        Assert.Equal("id=a n=3", database.Read("a"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_full_quarantine_should_refuse_rows_that_are_ahead_of_the_clock_instead_of_dropping_them(bool isCopy)
+    {
+        using var database = new TestDatabase(settings: EngineSettings.Default with { MaxQuarantineBytes = 300 });
+        if (isCopy) database.Commit(new CommitRequest.Positions([new PositionUpdate.RowsElsewhere()]));
+        var future = database.Now + 90_000;
+        var copy = CopyFrom(Peer, [new(Peer, future + 1)]);
+
+        Assert.IsType<CommitResult.Applied>(Send("a", future));
+        var refusal = Assert.IsType<CommitResult.Rejected>(Send("b", future + 1));
+        Assert.Contains("the quarantine is full", refusal.Message, StringComparison.Ordinal);
+
+        database.Now = future;
+        Assert.IsType<CommitResult.Applied>(Send("b", future + 1));
+        if (isCopy) database.Commit(new CommitRequest.CopyComplete(copy, null));
+        Assert.True(new ReplicaState(database.Engine.Positions).ServesAllReads);
+        Assert.All(["a", "b"], key => Assert.NotNull(database.Read(key)));
+
+        CommitResult Send(string key, double version)
+        {
+            var put = Records.Put(key, ("x", new string('x', 500)));
+            return database.Commit(
+                isCopy ? new CommitRequest.CopyChunk([new(put, new Stamp(version, Peer))], copy) : TestDatabase.Remote(Peer, version, null, put));
+        }
+    }
+
     [Fact]
     public void A_session_token_should_not_be_met_by_a_copied_change_that_is_deferred()
     {

@@ -43,8 +43,31 @@ internal static class QuarantineResolution
     }
 
     /// <summary>No copy would bring the share of a routed table, so it stays with its sender while the quarantine has no room.</summary>
-    public static bool IsFullFor(CommitGroup group, Transaction transaction) =>
-        group.State.Quarantine.Bytes >= group.State.Settings.MaxQuarantineBytes && ShareTracking.HasShare(group, transaction);
+    private static bool IsFullFor(CommitGroup group, Transaction transaction) => IsFull(group) && ShareTracking.HasShare(group, transaction);
+
+    public static bool IsFull(CommitGroup group) => group.State.Quarantine.Bytes >= group.State.Settings.MaxQuarantineBytes;
+
+    /// <summary>Refuses copied rows that would have to wait for their time in a full quarantine. The copy resumes at its cursor (rule 8).</summary>
+    public static CommitResult.Rejected? RefuseEarlyRows(CommitGroup group, CommitRequest request)
+    {
+        if (!IsFull(group)) return null;
+        IEnumerable<CopiedChange> rows = request switch
+        {
+            CommitRequest.CopyChunk chunk => chunk.Changes,
+            CommitRequest.BlobRows blobs => blobs.Changes,
+
+            // Rows that this node moves from its former files have no sender that could repeat them.
+            CommitRequest.MergeRows compared when compared.From != group.State.Self => compared.Changes,
+            CommitRequest.FilteredRows filtered => filtered.Changes.Where(each => !each.Leaves).Select(each => each.Copied),
+            _ => [],
+        };
+        var newest = rows.Where(copied => !Agreement.AgreedOrigin.Is(copied.Stamp.Origin)).Select(copied => copied.Stamp.Version).DefaultIfEmpty().Max();
+        return newest > group.Now + group.State.Settings.MaxClockAheadMs ? NoRoomToWait(group, newest) : null;
+    }
+
+    public static CommitResult.Rejected NoRoomToWait(CommitGroup group, double version) => new(
+        CommitRejection.Overloaded,
+        $"the version is {version - group.Now:0} ms ahead of this node's clock, and the quarantine is full; compare the clocks of both nodes");
 
     /// <summary>
     /// Sets aside here what was set aside at the source of a copy. A transaction that has come in a stream already is skipped, because this node has decided
@@ -60,6 +83,7 @@ internal static class QuarantineResolution
 
         // The source still defers a write of this node, which matters only if this node has lost writes (rule 16).
         if (origin == group.State.Self && entry.ReleaseAt is not null && !PeerMarks.MissesOwn(group.Positions, origin)) return new CommitResult.Applied(false);
+        if (entry.ReleaseAt > group.Now && IsFull(group)) return NoRoomToWait(group, version);
         Put(group, new StoredQuarantine(entry with { At = group.Now, Via = request.Via }, RemoteResolution.Unordered, isCopied),
             isCopied && entry.Transaction.Changes is [var row, ..] ? PlaceOf(row) : PlaceBesideOthers(group, entry.Transaction));
         return new CommitResult.Applied(true);
@@ -243,8 +267,8 @@ internal static class QuarantineResolution
     }
 
     /// <summary>
-    /// Stores the transaction. If the quarantine is full, stores only the names of the tables that must be copied. The share of a routed
-    /// table stays whole, because the next one is refused instead. Returns false when there was an entry already.
+    /// Stores the transaction. If the quarantine is full, stores only the names of the tables that must be copied. A deferred transaction and the
+    /// share of a routed table stay whole, because the next one is refused instead. Returns false when there was an entry already.
     /// </summary>
     private static bool Put(CommitGroup group, StoredQuarantine stored, Keys.RecordKey? place)
     {
@@ -255,7 +279,7 @@ internal static class QuarantineResolution
         var value = new ByteBuilder(1024);
         QuarantineCodec.Write(value, stored);
         var isShare = ShareTracking.HasShare(group, stored.Entry.Transaction);
-        var staysWhole = isShare && (stored.Entry.ReleaseAt is not null || !IsFullFor(group, stored.Entry.Transaction));
+        var staysWhole = stored.Entry.ReleaseAt is not null || (isShare && !IsFull(group));
         group.MustSync |= isShare;
         if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes && !staysWhole)
             QuarantineCodec.Write(value.Clear(), stored = WithoutBytes(stored));

@@ -24,7 +24,7 @@ internal static class GroupResolution
         {
             var isGuarded = group.State is { HasBorders: true, Settings.GuardsBorders: true };
             if (isGuarded) request = BorderGuard.Sift(group, request);
-            result = OtherLines.Refuse(group, request) ?? Dispatch(group, request);
+            result = OtherLines.Refuse(group, request) ?? QuarantineResolution.RefuseEarlyRows(group, request) ?? Dispatch(group, request);
             if (isGuarded) BorderGuard.TakeBack(group, request);
         }
         catch (TooMuchAtOnceException)

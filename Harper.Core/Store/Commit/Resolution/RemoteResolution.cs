@@ -204,13 +204,13 @@ internal static class RemoteResolution
         return new CommitResult.Applied(Edges.EdgeRefusals.TakeFromPeer(group, request));
     }
 
-    /// <summary>Keeps a transaction until its time. The share of a routed table stays with its sender if the quarantine would have to drop it.</summary>
+    /// <summary>Keeps a transaction until its time. It stays with its sender while the quarantine is full.</summary>
     private static CommitResult TooEarly(CommitGroup group, CommitRequest.Remote request)
     {
         var (version, settings) = (request.Transaction.Stamp.Version, group.State.Settings);
         var reason = $"the version is {version - group.Now:0} ms ahead of this node's clock";
-        return QuarantineResolution.IsFullFor(group, request.Transaction)
-            ? new CommitResult.Rejected(CommitRejection.Overloaded, $"{reason}, and the quarantine is full; compare the clocks of both nodes")
+        return QuarantineResolution.IsFull(group)
+            ? QuarantineResolution.NoRoomToWait(group, version)
             : SetAside(group, request, reason, version - settings.MaxClockAheadMs);
     }
 
