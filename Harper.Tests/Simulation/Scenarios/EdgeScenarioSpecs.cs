@@ -59,6 +59,35 @@ public sealed class EdgeScenarioSpecs
             Assert.All(cluster.Nodes, node => Assert.Null(ledger.FindDifference(node)));
         });
 
+    [Fact]
+    public void A_write_that_an_edge_has_trimmed_from_its_log_should_reach_a_hub_although_its_row_has_left() =>
+        Scenario.Run(Feature.Edges | Feature.Trim, 8, (_, cluster) =>
+        {
+            var (hub, edge) = (cluster.Nodes[0], cluster.Nodes[^1]);
+            var ledger = new RowLedger(new("stock"));
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, cluster.Get<EdgeWorkload>().FiltersOf(edge)[^1][0]));
+            ledger.Send(hub, [put]);
+            cluster.Until("the edge has the row", () => RowText.Stored(edge, ledger.Table, put.Key) is { Alive: true });
+            cluster.Pass(3000);
+            cluster.Isolate(edge);
+            ledger.Send(edge, [ClientWrite.Of(1, WriteMode.Update, ("n", 7))]);
+            ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, EdgeWorkload.Stores))]);
+            cluster.Pass(3000);
+            edge.Commit(new CommitRequest.TrimLog(edge.Engine.Positions.Head));
+
+            // The edge hears that the row has left before its own copy can begin.
+            cluster.Mend(edge, hub);
+            cluster.Until("the edge has the hub's change", () => edge.VersionOf(hub.Self) >= hub.VersionOf(hub.Self));
+            cluster.Heal();
+
+            cluster.Until("the row has left the edge", () => RowText.Stored(edge, ledger.Table, put.Key) is not { HasValues: true });
+            var quarantined = edge.Hubs.Cast<SimulatedNode>().SelectMany(node => node.Engine.ReadQuarantine(10));
+            Assert.Contains(quarantined, entry => entry.Transaction.Stamp.Origin == edge.Self);
+
+            // The workload's own oracle does not know this row.
+            ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
+        });
+
     /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>
     [Fact]
     public void An_edge_that_has_missed_a_delete_should_not_bring_its_row_back_through_a_repaired_hub() =>
