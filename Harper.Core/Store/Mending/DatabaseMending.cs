@@ -43,7 +43,8 @@ public static class DatabaseMending
         var mayLack = damage.Any(each => each.MayLose) || HidesLoss(lost);
         var report = new MendingReport(name, [.. damage], tables.DrainToImmutable()) { Nameless = nameless, MayLack = mayLack };
         report = report with { NeedsRows = !name.IsSystem && (!report.LosesNothing || lost.Any(stretch => stretch.Family == Family.Rows)) };
-        Finish(state, report.NeedsRows);
+        var mayLackPositions = damage.Any(each => each.MayLose) || lost.Any(stretch => stretch.Family == Family.Meta);
+        Finish(state, report.NeedsRows, mayLackPositions);
         return report;
     }
 
@@ -128,9 +129,10 @@ public static class DatabaseMending
         return dropped;
     }
 
-    private static void Finish(DatabaseState state, bool needsRows)
+    private static void Finish(DatabaseState state, bool needsRows, bool mayLackPositions)
     {
         var after = SetBack.AfterDamage(state.Positions, state.Self, state.NewGuid());
+        if (!mayLackPositions) after = SetBack.WithEdgeFilters(after, state.Positions, state.Self);
         var hasPeers = !state.Positions.PeerIncarnations.IsEmpty || !state.Positions.Cursors.IsEmpty;
         if (needsRows && hasPeers) after = ReplicaTransitions.Mark(after, MissingCause.Repair);
         using var batch = state.Store.CreateBatch();

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Records;
 
 namespace Harper.Core.Positions;
@@ -39,6 +40,29 @@ public static class SetBack
             SetBackAt = positions.Head,
             PeerIncarnations = Void(positions),
         };
+    }
+
+    /// <summary>
+    /// Keeps a repaired edge's filters, and its record of what it has sent under them. The repair restores rows from the log that a hub had removed. After
+    /// a seemingly new filter, the edge would take its writes to them for unsent ones, and bring deleted rows back to the hub (rule 50).
+    /// </summary>
+    /// <param name="before">The positions before the repair.</param>
+    internal static ReplicationPositions WithEdgeFilters(ReplicationPositions repaired, ReplicationPositions before, NodeName self)
+    {
+        foreach (var (hub, filter) in before.RowFilters.Where(peer => peer.Value.Edge == self))
+        {
+            repaired = repaired with
+            {
+                RowFilters = repaired.RowFilters.SetItem(hub, filter),
+                Given = before.Given.TryGetValue(hub, out var given) ? repaired.Given.SetItem(hub, given) : repaired.Given,
+                GivenWhole = before.GivenWhole,
+
+                // Each hub must still send the filtered tables again.
+                Taken = repaired.Taken.SetItem(hub, TableFilter.AllBut(filter.Tables)),
+            };
+        }
+
+        return repaired;
     }
 
     /// <summary>
