@@ -5,10 +5,12 @@ using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
+using Harper.Core.Mending;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
+using Harper.Core.Storage;
 using Harper.Core.Storage.Memory;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -179,6 +181,47 @@ public sealed class EdgeRecoverySpecs
         hub.Commit([new CommitRequest.CopyChunk([], copy) { IsStart = true }], Now);
         Bring(hub, Edge, null, put);
         Assert.Equal(expected, TextOf(hub, 1));
+    }
+
+    [Theory]
+    [InlineData(true, false, "")]
+    [InlineData(false, false, "store=1")]
+    [InlineData(true, true, "store=1")]
+    public void A_repaired_edge_should_remove_a_restored_row_only_if_it_knows_that_it_has_sent_it(bool wasSent, bool losesMetadata, string expected)
+    {
+        var store = new MemoryStore();
+        var edge = Open(Edge, store);
+        if (wasSent) edge.Commit([new CommitRequest.Positions([new PositionUpdate.Given(Hub, TableFilter.All)])], Now);
+        var written = Write(edge, Put(1, store: 1)).Version;
+        var sweep = Sweep((Edge, written)) with { TakenUpTo = written };
+        Bring(edge, Hub, sweep);
+        Assert.Equal("", TextOf(edge, 1));
+
+        edge = Repair(Edge, store, losesMetadata ? [Family.Rows, Family.Meta] : [Family.Rows]);
+        Assert.Equal("store=1", TextOf(edge, 1));
+        Assert.False(edge.Positions.Taken[Hub].Allows(Table));
+        Bring(edge, Hub, sweep with { IsGiven = edge.Positions.Given.GetValueOrDefault(Hub, TableFilter.All).Allows(Table) });
+        Assert.Equal(expected, TextOf(edge, 1));
+    }
+
+    [Theory]
+    [InlineData(false, false, 0)]
+    [InlineData(true, false, 1)]
+    [InlineData(true, true, 1)]
+    public void A_hub_should_not_lift_the_rejection_of_a_settled_change(bool isSettled, bool isRepaired, int quarantined)
+    {
+        var store = new MemoryStore();
+        var hub = Open(Hub, store);
+        Take(hub, Other, new(Now - 40, Other), Put(1, store: 2));
+        Take(hub, Edge, new(Now - 20, Edge), Patch(1, "n", 7));
+        if (isSettled) hub.Commit([new CommitRequest.Settle(Now - 10)], Now);
+        if (isRepaired) hub = Repair(Hub, store, []);
+
+        var older = new CopiedChange(Put(1, store: 1), new(Now - 30, Other));
+        hub.Commit([new CommitRequest.CopyChunk([older], CopyFrom(Other)) { IsStart = true }], Now);
+
+        Assert.Equal(quarantined, hub.Counts.QuarantinedTransactions);
+        Assert.Equal(quarantined == 0, TextOf(hub, 1).Contains("n=7", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -372,6 +415,15 @@ public sealed class EdgeRecoverySpecs
         var table = new TableSpec(Table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]);
         engine.Commit([new CommitRequest.Schema([new SchemaEdit.CreateTable(table)])], Now - 1000);
         engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(self == Hub ? Edge : Hub, Filter)])], Now - 1000);
+        return engine;
+    }
+
+    private static DatabaseEngine Repair(NodeName self, MemoryStore store, Family[] damaged)
+    {
+        LostStretch[] lost = [.. damaged.Select(family => new LostStretch(family, [], null, new("file", "bad block")))];
+        DatabaseMending.Mend(store, DatabaseName.Data, self, Guid.NewGuid, [], [], lost);
+        var engine = DatabaseEngine.Open(store, DatabaseName.Data, self, EngineSettings.Default, Now, Guid.NewGuid);
+        engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(self == Hub ? Edge : Hub, Filter)])], Now);
         return engine;
     }
 

@@ -61,7 +61,7 @@ internal static class EdgeRefusals
     {
         if (group.Logged.Count > 0 && group.QuarantineBefore.Transactions > 0) ReviseStored(group);
         foreach (var (filter, copied) in group.Refused?.DistinctBy(each => (each.Copied.Stamp, each.Copied.Change.Table, each.Copied.Change.Key)) ?? [])
-            if (!Ends(group, filter, copied)) SetAside(group, filter, copied);
+            if (!Ends(group, filter, copied, mayBeSettled: false)) SetAside(group, filter, copied);
     }
 
     /// <summary>Ends the refusal of a change. A hub may lack the row of a spread table, so only that refusal tells that it lacks the change.</summary>
@@ -94,18 +94,30 @@ internal static class EdgeRefusals
             if (!changed.Contains(QuarantineCodec.RowOf(cursor.Key)) || group.Quarantine.IsChanged(cursor.Key)) continue;
             if (QuarantineCodec.Read(cursor.Value).Entry is not { ReleaseAt: null, Transaction: { Changes: [var change], Stamp: var stamp } } entry) continue;
             if (!entry.Reason.Contains(Because, StringComparison.Ordinal) || group.Positions.FilterOfEdge(stamp.Origin) is not { } filter) continue;
-            if (Ends(group, filter, new CopiedChange(change, stamp))) group.Quarantine.Remove(cursor.Key);
+            if (Ends(group, filter, new CopiedChange(change, stamp), MayBeSettled(group, stamp))) group.Quarantine.Remove(cursor.Key);
         }
     }
 
+    /// <summary>A repaired or restored database does not know how far its peers have settled until it has copied from one of them.</summary>
+    private static bool MayBeSettled(CommitGroup group, Stamp stamp)
+    {
+        var settledHere = group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through;
+        var settledAtSource = group.Positions.Copy?.Purges?.PurgedTo.GetValueOrDefault(stamp.Origin) ?? 0;
+        return group.State.Positions.SetBackAt is not null || stamp.Version <= Math.Max(settledHere, settledAtSource);
+    }
+
     /// <summary>The contents of blobs are not kept with a refused change, so only another hub can bring such a one.</summary>
-    private static bool Ends(CommitGroup group, RowFilter filter, CopiedChange copied)
+    /// <param name="mayBeSettled">
+    /// This hub must not judge the change again. Its peers would take a settled increment in a copy for one that they have already folded (rule 33).
+    /// </param>
+    private static bool Ends(CommitGroup group, RowFilter filter, CopiedChange copied, bool mayBeSettled)
     {
         var (change, stamp) = copied;
         if (EdgeResolution.IsOfSpreadTable(group, change)) return false;
         if (!group.State.Tables.TryGetValue(change.Table, out var table) || group.Find(table, change.Key) is not { Changed: true, Current: { } row })
             return false;
         if (row.Has(stamp)) return true;
+        if (mayBeSettled) return false;
         if (filter.ConditionOf(change.Table, toEdge: false) is not { } condition || condition.DecidedBy(row) > stamp) return false;
         if (BlobValue.Files(change.Value) is not null || !EdgeResolution.HubTakes(condition, table, row, [copied], group.Now)) return false;
         return RemoteResolution.Apply(group, new Transaction(stamp, null, [change]), RemoteResolution.Unordered);
