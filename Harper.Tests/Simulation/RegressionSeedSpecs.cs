@@ -183,7 +183,19 @@ public sealed class RegressionSeedSpecs
     // Nodes that need copies from each other close their sessions while the ends of those copies are in flight.
     [InlineData("5:Edges,SmallThresholds,Trim,Purge,Join,Partitions,Stalls,Crashes,Corruption,Swarm")]
 
+    // A relay forwards a superseded delete without its value, to a node that defers the newer write.
+    [InlineData("577686855:Eventual,Edges,ColdStart,Snapshots,SmallThresholds,FilterChanges,Partitions,Crashes,ClockJumps,ReadErrors,Corruption,Swarm")]
+    [InlineData("577687310:Eventual,Receivers,SmallThresholds,Trim,Purge,Resync,Join,Partitions,Crashes,ClockJumps,Swarm")]
+
+    // An edge never gets back a row whose move a rolled-back hub has lost.
+    [InlineData("577686989:Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Join,Partitions,FullDisk,Corruption,DiskRollback,Swarm")]
+
+    // A repaired edge brings a deleted row back, and a repaired hub lifts the rejection of a settled change.
+    [InlineData("577687028:Edges,Snapshots,Purge,Corruption,Swarm")]
+    [InlineData("577687378:Edges,Snapshots,SmallThresholds,Trim,Purge,FilterChanges,Crashes,ReadErrors,Corruption,CounterRuns,Swarm")]
+
     // Faults of the simulator's workloads.
+    [InlineData("577686952:Eventual,Snapshots,SmallThresholds,Partitions,DiskRollback,CounterRuns,Sql,ActiveActive,Sites,Publications")]
     [InlineData("577686561:SmallThresholds,Trim,Purge,Resync,Partitions,Crashes,CounterRuns,Sql,RaftLogs,Swarm")]
     [InlineData("674777944:Eventual,SmallThresholds,Trim,Join,Partitions,CounterRuns,Sql,EventualUpdates,ActiveActive,Sites")]
     [InlineData("950238:Eventual,Ddl,ListAppend,Snapshots,SmallThresholds,Trim,Purge,Crashes,ClockJumps,ReadErrors,RowLocks,Sql,ActiveActive,Sites")]
