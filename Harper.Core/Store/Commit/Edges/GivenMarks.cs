@@ -79,9 +79,10 @@ internal static class GivenMarks
         var last = LastWriteOf(self, current);
         if (last.Version <= atHub) return false;
 
-        // The former filter may have withheld the write, and the hub's vector has passed over it since.
+        // The former filter may have withheld a write, and the hub's vector has passed over it since. The mark only tells of the last write.
         var owesTable = positions.Given.GetValueOrDefault(hub)?.Allows(table) == false;
-        if (owesTable && !Reaches(group, row, last)) return true;
+        var hasEarlierWrite = current.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > atHub && stamp < last);
+        if (owesTable && (hasEarlierWrite || !Reaches(group, row, last))) return true;
 
         var confirmed = positions.RowFilters.Keys.Select(peer => positions.Confirmed.GetValueOrDefault(peer)).Append(atHub).Max();
         var floor = positions.Floor.GetValueOrDefault(self);
