@@ -52,14 +52,15 @@ internal static class EdgeSweep
     /// </summary>
     private static void RemoveTombstonesOfLostWrites(CommitGroup group, TableState table, CommitRequest.FilteredRows request, RowSweep sweep)
     {
-        // Such a table also has private tombstones for the rows that a client has deleted on this node only.
-        if (table.Definition.IsThinned) return;
         var self = group.State.Self;
         var covered = Math.Min(sweep.TakenUpTo, sweep.Vector.GetValueOrDefault(self));
         var copiedRows = request.Changes.Where(each => !each.Leaves).GroupBy(each => each.Copied.Change.Key, each => each.Copied.Stamp);
         foreach (var stamps in copiedRows)
         {
             if (group.Find(table, stamps.Key) is not { Current: { IsGoneHere: true, Base: var left } } row) continue;
+
+            // A row that a client has deleted on this node only may end with a write that was withheld, and not lost.
+            if (table.Definition.IsThinned && !GivenMarks.Reaches(group, row, left)) continue;
             if (left.Origin == self && left.Version <= covered && !stamps.Contains(left)) EdgeResolution.Drop(group, row, givenAway: null);
         }
     }
