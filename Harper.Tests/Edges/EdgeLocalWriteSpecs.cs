@@ -12,7 +12,7 @@ using Xunit;
 
 namespace Harper.Tests.Edges;
 
-/// <summary>An edge keeps a row that leaves its filter if the row has a write that no hub has received (rules 49, 50).</summary>
+/// <summary>What becomes of an edge's writes that no hub has received when their row leaves the filter (rules 49, 50).</summary>
 public sealed class EdgeLocalWriteSpecs
 {
     private const double Now = 1_764_000_000_000;
@@ -124,6 +124,81 @@ public sealed class EdgeLocalWriteSpecs
         Assert.Equal("", Text());
     }
 
+    [Fact]
+    public void A_withheld_write_should_keep_its_row_although_the_new_filter_has_allowed_a_later_write()
+    {
+        var wider = new RowFilter(Edge, Filter.Down, Filter.Down);
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        Write([7]);
+        Update(new PositionUpdate.Confirmed(Hub, _edge.Positions.Head));
+        Update(new PositionUpdate.FiltersRows(Hub, wider));
+        Write([8], "m");
+
+        Remove(byCopy: false, wider);
+        Assert.Equal("m=8 n=7 open=0 store=1", Text());
+        Update(new PositionUpdate.Given(Hub, TableFilter.All));
+        Remove(byCopy: false, wider);
+        Assert.Equal("", Text());
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_write_that_is_trimmed_after_its_row_has_left_should_be_quarantined_unless_a_hub_has_confirmed_it(bool isConfirmed, bool isRowBack)
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 1));
+        var written = Write([7]);
+        Remove(byCopy: false);
+        if (isRowBack) Receive(Now + 200, ChangeKind.Patch, Order(open: 1));
+        if (isConfirmed) Update(new PositionUpdate.Confirmed(Hub, _edge.Positions.Head));
+
+        _edge.Commit([new CommitRequest.TrimLog(_edge.Positions.Head)], Now + 300);
+
+        var kept = _edge.ReadQuarantine(10).Select(entry => (entry.Transaction.Stamp, Support.Records.Text(entry.Transaction.Changes.Single().Value)));
+        List<(Stamp, string)> expected = isConfirmed ? [] : [(written, "n=7")];
+        Assert.Equal(expected, kept.ToList());
+    }
+
+    [Fact]
+    public void Trimmed_writes_should_not_be_quarantined_while_their_row_is_on_the_edge()
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 1));
+        Write([7]);
+        Write([8]);
+        for (var i = 0; i <= Counter.MaxAdds; i++) Write(Counter.EncodeAdd(1));
+
+        _edge.Commit([new CommitRequest.TrimLog(_edge.Positions.Head)], Now);
+
+        Assert.Empty(_edge.ReadLog(0, 1).Transactions);
+        Assert.Empty(_edge.ReadQuarantine(10));
+    }
+
+    [Fact]
+    public void A_row_whose_move_the_hub_has_lost_should_come_back_although_other_rows_were_deleted_on_the_edge_only()
+    {
+        var other = KeyCodec.FromNumber(2);
+        DeleteHere(other, Write([7], key: other));
+        Receive(Now - 100, ChangeKind.Put, Order(open: 1));
+        var moved = Write([2], "store");
+        var leaving = new FilteredChange(new CopiedChange(RowSifting.StubOf(Table, Key).Change, moved), Leaves: true);
+        _edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [leaving], null)], Now);
+        Assert.Equal("", Text());
+
+        Copy(Now - 100, Order(open: 1));
+
+        Assert.Equal("open=1 store=1", Text());
+    }
+
+    [Fact]
+    public void A_row_that_was_deleted_on_the_edge_only_should_not_come_back_because_the_hub_lacks_a_withheld_write()
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        DeleteHere(Key, Write([7]));
+        Copy(Now - 100, Order(open: 0));
+        Assert.Equal("", Text());
+    }
+
     private static EncodedRecord Order(byte open) => new(new Shape(["store", "open"]), new byte[] { 1, open });
 
     private static EncodedRecord Value(string name, byte[] value) => new(new Shape([name]), value);
@@ -137,10 +212,25 @@ public sealed class EdgeLocalWriteSpecs
 
     private void Update(PositionUpdate update) => _edge.Commit([new CommitRequest.Positions([update])], Now);
 
-    private void Write(byte[] n)
+    private Stamp Write(byte[] value, string name = "n", RecordKey? key = null)
     {
-        var request = new CommitRequest.Local([new LocalWrite(Table, Key, WriteMode.Patch, Value("n", n))], null);
-        Assert.IsType<CommitResult.Written>(_edge.Commit([request], Now).Results[0]);
+        var request = new CommitRequest.Local([new LocalWrite(Table, key ?? Key, WriteMode.Patch, Value(name, value))], null);
+        return Assert.IsType<CommitResult.Written>(_edge.Commit([request], Now).Results[0]).Stamp;
+    }
+
+    private void DeleteHere(RecordKey key, Stamp latest)
+    {
+        var result = _edge.Commit([new CommitRequest.DeleteHere(Table, [(key, latest)])], Now).Results[0];
+        Assert.Equal(1, Assert.IsType<CommitResult.Maintained>(result).Count);
+    }
+
+    /// <summary>The hub's vector has passed all writes of the edge, but its row has none of them.</summary>
+    private void Copy(double version, EncodedRecord value)
+    {
+        const double Later = Now + 100;
+        var row = new FilteredChange(new CopiedChange(new Change(Table, Key, ChangeKind.Put, value), new Stamp(version, Hub)), Leaves: false);
+        var sweep = new RowSweep(new RowRange(Table, null, null, Ends: true), [new(Hub, Later), new(Edge, Later)], Later, IsGiven: true, []);
+        Assert.IsType<CommitResult.Applied>(_edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [row], sweep)], Later).Results[0]);
     }
 
     /// <summary>The hub has given the row to another store, and its vector has passed all writes of the edge.</summary>

@@ -90,10 +90,12 @@ internal static class MaintenanceResolution
         var floor = group.Positions.Floor;
         var trimmed = 0L;
         var bytes = 0L;
+        var checkedRows = 0;
+        var unconfirmedAfter = Edges.TrimmedWrites.UnconfirmedAfter(group);
         byte[]? end = null;
         var start = new ByteBuilder(8);
         StoreKeys.Log(start, group.Trimmed > 0 ? Math.BitIncrement(group.Trimmed) : 0, 0);
-        for (cursor.Seek(start.Written); cursor.Valid && bytes < MaxTrimBytes; cursor.Next())
+        for (cursor.Seek(start.Written); cursor.Valid && bytes < MaxTrimBytes && checkedRows < MaxSettledRows; cursor.Next())
         {
             if (!StoreKeys.IsFirstPart(cursor.Key)) continue;
             if (StoreKeys.PositionOf(cursor.Key) > request.UpTo) break;
@@ -102,6 +104,10 @@ internal static class MaintenanceResolution
             bytes += length;
             trimmed++;
             end = cursor.Key.ToArray();
+            if (stamp.Origin != group.State.Self || stamp.Version <= unconfirmedAfter) continue;
+            var entry = LogEntryCodec.Read(StoreKeys.PositionOf(end), LogEntries.Read(cursor), group.State.LogTable, group.State.Origins);
+            Edges.TrimmedWrites.QuarantineLost(group, entry);
+            checkedRows += entry.Changes.Length;
         }
 
         if (end is null) return new CommitResult.Maintained(0);
