@@ -5,6 +5,7 @@ using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Records;
 using Harper.Core.Schema;
+using Harper.Core.Sessions;
 using Harper.Core.Storage.Memory;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -197,6 +198,42 @@ public sealed class EdgeLocalWriteSpecs
         DeleteHere(Key, Write([7]));
         Copy(Now - 100, Order(open: 0));
         Assert.Equal("", Text());
+    }
+
+    [Fact]
+    public void A_write_that_makes_a_row_match_the_sending_filter_should_be_sent_although_the_hub_has_removed_the_row()
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        Write([1], "open");
+        Remove(byCopy: false);
+        Assert.Equal("", Text());
+
+        using var view = _edge.OpenView(Now + 100);
+        var plan = new SendPlan(0, [], ByVersion: true, OnlyStarts: false, [], Ends: [], TableFilter.All) { Rows = Filter };
+        var selection = new LogSelection(plan, Edge) { Rows = new RowSifting(Filter, plan, Edge, view.ReadRow) };
+        var sent = selection.Select(_edge.ReadLog(0, int.MaxValue), _edge.Catalog, [], drained: true).Send;
+
+        var changes = sent.Where(entry => entry.Stamp.Origin == Edge).SelectMany(entry => entry.Changes);
+        Assert.Equal("open=1", Support.Records.Text(Assert.Single(changes).Change.Value));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_copy_without_a_sending_condition_should_bring_a_logged_write_whose_row_has_left(bool hasLeft)
+    {
+        var sendsAll = new RowFilter(Edge, Filter.Down, []);
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        Update(new PositionUpdate.FiltersRows(Hub, sendsAll));
+        Update(new PositionUpdate.Given(Hub, TableFilter.All));
+        var written = Write([7]);
+        if (hasLeft) Remove(byCopy: false, sendsAll);
+
+        using var view = _edge.OpenView(Now + 100);
+        var given = new FilteredCopy(sendsAll, Edge, givesAway: true).GivenAway(view, _edge.ReadLog(0, int.MaxValue), TableFilter.All);
+
+        Stamp[] expected = hasLeft ? [written] : [];
+        Assert.Equal(expected, given.Select(each => each.Stamp));
     }
 
     private static EncodedRecord Order(byte open) => new(new Shape(["store", "open"]), new byte[] { 1, open });

@@ -53,12 +53,22 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
     public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied) =>
         from entry in stretch.Transactions
         from logged in entry.Changes
-        where logged is { IsApplied: true, Note.Kind: var kind } && kind.HasFlag(RowNoteKind.Given) && copied.Allows(logged.Change.Table)
+        where logged.IsApplied && IsGiven(entry, logged) && copied.Allows(logged.Change.Table)
         let table = view.Catalog.Find(logged.Change.Table)
         where table is not null
         let row = view.ReadRow(table, logged.Change.Key)
-        where filter.Up.GetValueOrDefault(table.Name)?.Matches(row) == false && GivenTo(view, table, logged.Change.Key, row) is null
+        let isCopied = filter.Up.GetValueOrDefault(table.Name)?.Matches(row) ?? row is not null
+        where !isCopied && GivenTo(view, table, logged.Change.Key, row) is null
         select (logged, entry.Stamp);
+
+    /// <summary>Without a sending condition, the log has no notes, and the edge gives all of its own writes.</summary>
+    private bool IsGiven(LoggedTransaction entry, LoggedChange logged)
+    {
+        var change = logged.Change;
+        if (filter.Up.ContainsKey(change.Table)) return logged.Note is { } note && note.Kind.HasFlag(RowNoteKind.Given);
+        var isOwnWrite = entry.Stamp.Origin == self && !double.IsNaN(entry.Previous);
+        return isOwnWrite && change.Kind != ChangeKind.Message && filter.Down.ContainsKey(change.Table);
+    }
 
     /// <summary>A tombstone does not say whose its row was. An edge gives its tombstones, and learns of the hub's by what the copy lacks.</summary>
     private bool Passes(TableDefinition table, Row row) => table.Allows(TableFeature.RowFilter) && (row.HasValues

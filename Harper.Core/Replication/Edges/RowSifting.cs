@@ -130,11 +130,12 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     private static bool IsAstray(in LoggedChange logged, Stamp stamp, Row? row, RowCondition condition) =>
         condition.Matches(row) ? logged.IsStub && !row!.Has(stamp) && stamp > row.Base : logged.IsStub || (row is not null && row.Base != default);
 
-    /// <summary>Returns false, because the row holds the change.</summary>
+    /// <summary>Adds the row, which holds the change. Returns true if the change must go by itself, because a hub has removed the row from this edge.</summary>
     /// <param name="isGiven">An edge has made the row its own, so its hub gets it even if it has been given away since.</param>
     private bool Enter(TableDefinition table, RecordKey key, RowCondition condition, bool isGiven, Stamp stamp)
     {
         var row = read(table, key);
+        if (isGiven && row is null) return true;
         if (condition.Matches(row)) AddRow(table, key, row!);
         else if (isGiven && row is { IsGoneHere: false }) AddRow(table, key, row, upTo: condition.DecidedBy(row));
         else _missed.Add((table.Name, CopyWalk.Owned(key)));
