@@ -58,6 +58,20 @@ public sealed class HandOverSpecs : IDisposable
         Assert.False(_database.Engine.ReadLog(0, int.MaxValue).Transactions[^1].Changes[0].IsStub);
     }
 
+    /// <summary>Invariant 16. This node is in both locations, and b only in the second.</summary>
+    [Fact]
+    public void A_superseded_value_should_not_follow_its_record_to_another_location()
+    {
+        Route("""{"by":"home","strict":true,"nodes":["self"],"places":[{"value":"both","nodes":["self","b"]}]}""");
+        _database.Receive(new NodeName("c"), 5000, 0, Put("moved", ("home", "both")), Put("patched", ("home", "both")), Put("stayed", ("home", "both")));
+        Receive(Put("moved", ("home", "here"), ("x", 1)), Patch("patched", ("x", 1)), Put("stayed", ("home", "both"), ("x", 1)));
+
+        var logged = _database.Log()[^1].Changes;
+        Assert.All(logged, change => Assert.Contains(B, change.Recipients));
+        Assert.Equal([false, false, true], logged.Select(change => change.IsPassedOn));
+        Assert.Equal([false, false, true], logged.Select(change => change.Change.Value.Shape.Count > 0));
+    }
+
     [Fact]
     public void A_strict_table_should_store_no_row_that_has_moved_away_and_no_tombstone_of_a_key_that_it_does_not_have()
     {

@@ -110,6 +110,9 @@ public abstract record CommitRequest
         /// <summary>The sender has said that nothing waits for the confirmation, so the sync may come with a later group.</summary>
         internal bool IsPatient { get; init; }
 
+        /// <summary>The changes that came without their values, and are therefore not in the transaction (rule 9).</summary>
+        internal ImmutableArray<Change> Stubs { get; init; } = [];
+
         /// <summary>The filter on rows with <see cref="Via"/>; null: there is none.</summary>
         internal Edges.RowFilter? Rows { get; init; }
 

@@ -126,14 +126,27 @@ public sealed record ReplicationPositions
     /// <summary>What a copy of the rows brings: <see cref="Through"/>, less what waits in quarantine. COPY_START carries it (rule 21).</summary>
     public ImmutableDictionary<NodeName, double> CopyVector => HeldBack.IsEmpty ? Through : Through.SetItems(HeldBack);
 
-    /// <summary>Origin → the version of its oldest copied change that waits in the quarantine for its time. It is rebuilt at each start.</summary>
+    /// <summary>
+    /// Origin → the version of its oldest copied change that waits in the quarantine for its time, or of its oldest stub that a deferred change may have
+    /// superseded. It is rebuilt at each start, without the stubs.
+    /// </summary>
     internal ImmutableDictionary<NodeName, double> DeferredCopies { get; init; } = [];
+
+    /// <summary>Whether a change waits in the quarantine for its time (rule 8).</summary>
+    internal bool DefersChanges => !HeldBack.IsEmpty || !DeferredCopies.IsEmpty;
 
     /// <summary>
     /// What reads show, for the check of a session token. A copied change has no known predecessor, so <see cref="CopyVector"/> cannot leave it out.
     /// </summary>
-    internal ImmutableDictionary<NodeName, double> VisibleVector => DeferredCopies.IsEmpty ? CopyVector : CopyVector.ToImmutableDictionary(
-        each => each.Key, each => DeferredCopies.TryGetValue(each.Key, out var oldest) ? Math.Min(each.Value, Math.BitDecrement(oldest)) : each.Value);
+    internal ImmutableDictionary<NodeName, double> VisibleVector =>
+        DefersChanges ? CopyVector.ToImmutableDictionary(each => each.Key, each => VisibleVersion(each.Key, each.Value)) : Through;
+
+    private double VisibleVersion(NodeName origin, double version)
+    {
+        // A hub omits superseded changes to filtered rows, so its edge cannot tell whose writes a deferred change stands for. Raft commits are never deferred.
+        if (ReceivesFilteredRows && !RowFilters.Values.Any(filter => filter.Edge == origin) && !Agreement.AgreedOrigin.Is(origin)) return 0;
+        return DeferredCopies.TryGetValue(origin, out var oldest) ? Math.Min(version, Math.BitDecrement(oldest)) : version;
+    }
 
     internal ReplicationPositions WithDeferredCopy(Records.Stamp stamp) => DeferredCopies.TryGetValue(stamp.Origin, out var oldest) && oldest <= stamp.Version
         ? this

@@ -49,6 +49,21 @@ public sealed class BlobContentSpecs : IDisposable
         Assert.Equal(0, _database.Engine.Statistics.QuarantinedTransactions);
     }
 
+    /// <summary>Rule 9.</summary>
+    [Fact]
+    public void A_superseded_change_should_keep_its_content_for_peers_and_not_count_as_applied()
+    {
+        _database.Write(Insert("k", ("x", "newer")));
+        _database.Commit(Piece("2a", 0, "abc", isLast: true));
+        _database.Commit(TestDatabase.Remote(A, 500, 0, Put("k", ("pic", Reference("2a")))) with { HasBlobs = true });
+        _database.Reopen();
+
+        var logged = Assert.Single(_database.Log()[^1].Changes);
+        Assert.Equal((true, HeldKind.WithBlobs, false), (logged.IsPassedOn, logged.Held, logged.IsApplied));
+        Assert.Equal(Digest("abc"), Assert.Single(BlobValue.Files(logged.Change.Value)!));
+        Assert.Equal((1, "id=k x=newer"), (Contents(), _database.Read("k")));
+    }
+
     [Fact]
     public void A_database_with_content_should_have_a_format_that_earlier_releases_refuse()
     {

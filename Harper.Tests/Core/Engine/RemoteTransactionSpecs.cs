@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
@@ -73,6 +74,57 @@ public sealed class RemoteTransactionSpecs : IDisposable
         _database.Receive(A, 500, 0, Put("k", ("x", "older")));
         var logged = Assert.Single(_database.Log()[^1].Changes);
         Assert.Equal((true, "id=k x=older"), (logged.IsPassedOn, Text(logged.Change.Value)));
+    }
+
+    /// <summary>Rules 8, 9.</summary>
+    [Fact]
+    public void A_stub_should_not_meet_a_session_token_while_the_newer_write_may_be_deferred()
+    {
+        _database.Receive(A, 400, 0, Put("k", ("x", "first")));
+        _database.Receive(B, _database.Now + 90_000, 0, Put("k", ("x", "newer")));
+        _database.Commit(TestDatabase.Remote(A, 500, 400) with { Via = B, Stubs = [Put("k")] });
+        Assert.Equal("id=k x=first", _database.Read("k"));
+        Assert.InRange(_database.Engine.Positions.VisibleVector[A], 400, Math.BitDecrement(500));
+
+        _database.Now += 90_000;
+        _database.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.Equal(("id=k x=newer", 500), (_database.Read("k"), _database.Engine.Positions.VisibleVector[A]));
+    }
+
+    [Fact]
+    public void A_peer_with_a_fast_clock_should_not_hold_back_the_session_tokens_of_writes_that_show()
+    {
+        _database.Write(Insert("k", ("x", "newer")));
+        _database.Receive(B, _database.Now + 90_000, 0, Put("other"));
+        _database.Commit(TestDatabase.Remote(A, 500, 0, Put("l")) with { Via = B, Stubs = [Put("k")] });
+        Assert.Equal(500, _database.Engine.Positions.VisibleVector[A]);
+    }
+
+    /// <summary>Rules 8, 49: the hub sends nothing of a superseded change, and the next transaction of its origin passes over it.</summary>
+    [Fact]
+    public void An_edge_that_defers_a_change_should_meet_only_the_session_tokens_of_its_own_writes()
+    {
+        var filter = RowFilter.Parse("""{"edge": "self", "gets": {"dogs": {"store": 1}}, "gives": {"dogs": {"store": 1}}}""");
+        _database.Commit(new CommitRequest.Positions([new PositionUpdate.FiltersRows(B, filter)]));
+        _database.Write(Insert("k", ("store", 1)));
+        var own = _database.Engine.Positions.Through[TestDatabase.Self];
+        _database.Commit(TestDatabase.Remote(B, _database.Now + 90_000, 0, Remove("k")) with { Rows = filter });
+        _database.Commit(TestDatabase.Remote(A, own + 1, 0) with { Via = B, Rows = filter });
+        Assert.NotNull(_database.Read("k"));
+        Assert.Equal((own, 0), Visible());
+        _database.Reopen();
+        Assert.Equal((own, 0), Visible());
+
+        _database.Now += 90_000;
+        _database.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.Null(_database.Read("k"));
+        Assert.Equal((own, own + 1), Visible());
+
+        (double Own, double Relayed) Visible()
+        {
+            var vector = _database.Engine.Positions.VisibleVector;
+            return (vector[TestDatabase.Self], vector.GetValueOrDefault(A));
+        }
     }
 
     private void Forward(TestDatabase peer)

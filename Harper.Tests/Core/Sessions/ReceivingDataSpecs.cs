@@ -50,6 +50,7 @@ public sealed class ReceivingDataSpecs
         var remote = Streaming().Data(Transaction(Third, 20, 10, Now, stub)).Commits<CommitRequest.Remote>().Single();
 
         Assert.Empty(remote.Transaction.Changes);
+        Assert.Equal(stub.Change.Key, Assert.Single(remote.Stubs).Key);
     }
 
     [Fact]

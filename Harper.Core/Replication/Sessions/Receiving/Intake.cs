@@ -21,11 +21,15 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
 
     internal bool HasMessages { get; init; }
 
+    /// <inheritdoc cref="CommitRequest.Remote.Stubs"/>
+    internal ImmutableArray<Change> Stubs { get; init; } = [];
+
     public static Intake Of(ReceivingContext context, DatabaseCatalog catalog, ReceivedTransaction received)
     {
         var dropped = 0;
         string? problem = null;
         var (plain, hasBlobs, hasMessages) = (true, false, false);
+        List<Change>? stubs = null;
         foreach (ref readonly var change in received.Changes.AsSpan())
         {
             if (!Passes(context, catalog, change.Change))
@@ -39,6 +43,7 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
             {
                 plain = false;
                 problem ??= ProblemOf(change);
+                if (change.Kind == ReceivedKind.Stub) (stubs ??= []).Add(change.Change);
             }
         }
 
@@ -46,7 +51,10 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
         foreach (ref readonly var change in received.Changes.AsSpan())
             if (plain || (change.Kind is ReceivedKind.Change or ReceivedKind.Blobs or ReceivedKind.Message && Passes(context, catalog, change.Change)))
                 changes.Add(change.Change);
-        return new Intake(new Transaction(received.Stamp, received.User, changes.DrainToImmutable()), dropped, problem) { HasBlobs = hasBlobs, HasMessages = hasMessages };
+        return new Intake(new Transaction(received.Stamp, received.User, changes.DrainToImmutable()), dropped, problem)
+        {
+            HasBlobs = hasBlobs, HasMessages = hasMessages, Stubs = stubs is null ? [] : [.. stubs],
+        };
     }
 
     /// <summary>Sets the whole transaction aside, with everything that could be read of it. Values that cannot be decoded are kept as raw bytes.</summary>

@@ -116,6 +116,7 @@ internal static class ReceivingData
             IsPatient = step.Confirming.PatienceMs > 0,
             Run = run,
             Rows = context.Rows,
+            Stubs = intake.Stubs,
         };
         step.Apply(request, position, bytes);
     }

@@ -14,6 +14,19 @@ internal static class DeferredRows
         group.Positions = ReplicaTransitions.OnRowsDeferred(group.Positions, lacked, TablesIn(group));
     }
 
+    /// <summary>Refuses the session token of a change that came without its value, if the change that superseded it may be deferred here (rule 9).</summary>
+    public static void OnStubs(CommitGroup group, CommitRequest.Remote request)
+    {
+        var stamp = request.Transaction.Stamp;
+        if (request.Stubs.IsEmpty || !group.Positions.DefersChanges) return;
+        foreach (var stub in request.Stubs)
+        {
+            if (!group.State.Tables.TryGetValue(stub.Table, out var table) || group.Find(table, stub.Key).Current?.Base >= stamp) continue;
+            group.Positions = group.Positions.WithDeferredCopy(stamp);
+            return;
+        }
+    }
+
     public static void OnReleased(CommitGroup group)
     {
         if (new ReplicaState(group.Positions).AwaitsDeferredRows) group.Positions = ReplicaTransitions.OnRowsReleased(group.Positions, TablesIn(group));

@@ -40,6 +40,7 @@ internal static class RemoteResolution
         // A decided version has the time of the majority, and the next decision builds on it, also on a node whose clock is behind.
         if (version > group.Now + group.State.Settings.MaxClockAheadMs && !Agreement.AgreedOrigin.Is(origin)) return TooEarly(group, request);
 
+        if (version > through) DeferredRows.OnStubs(group, request);
         var changed = Apply(group, transaction, complete && version > through ? through : Unordered, request);
         MoveCursor(group, request.Via, request.IssuerPosition);
         return new CommitResult.Applied(changed);

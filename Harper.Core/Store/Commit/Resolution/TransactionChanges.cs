@@ -145,7 +145,7 @@ internal sealed class TransactionChanges
 
             // A reader of this log needs an outdated declaration for the rows that follow it (rule 54).
             var isWhole = changed || row is null || row.Table.IsSchema || Shows(row.Current, stamp) || CounterRuns.Counts(row.Current, change.Value, stamp);
-            logged.Add(isWhole ? new LoggedChange(change, false, HeldOf(_group, change)) : Superseded(change, stamp, isWanted || meetsTokens));
+            logged.Add(isWhole ? new LoggedChange(change, false, HeldOf(_group, change)) : Superseded(row!, change, stamp, isWanted || meetsTokens));
             if (_group.Watched(change.Table) is { IsDefault: false } watched) logged[i] = logged[i] with { Note = NoteOf(watched, i, was, stamp) };
             if (capture is not null && row is not null) logged[i] = logged[i] with { Images = capture.Of(row, was) };
             row?.Table.Rules.Log(_group, row, was, stamp, changed, logged);
@@ -155,13 +155,13 @@ internal sealed class TransactionChanges
     }
 
     /// <summary>A peer that follows this log serves strongly consistent reads at every version, so it needs each change that Raft has committed.</summary>
-    private LoggedChange Superseded(in Change change, Stamp stamp, bool isWanted)
+    private LoggedChange Superseded(PendingRow row, in Change change, Stamp stamp, bool isWanted)
     {
         var isDecided = Agreement.AgreedOrigin.Is(stamp.Origin);
+        foreach (var guard in row.Table.Guards) isWanted = isWanted && guard.MayForwardSuperseded(row, change, stamp);
         if (!isWanted && !isDecided) return Stub(change);
         var held = HeldOf(_group, change);
-        if (held == HeldKind.None) return new LoggedChange(change, true) { IsPassedOn = true };
-        return isDecided ? new LoggedChange(change, false, held) : Stub(change);
+        return isDecided && held != HeldKind.None ? new LoggedChange(change, false, held) : new LoggedChange(change, true, held) { IsPassedOn = true };
     }
 
     /// <summary>A sum may come before its additions, which a node that follows this log still needs (rule 53).</summary>
