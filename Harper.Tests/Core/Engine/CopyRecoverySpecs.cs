@@ -6,6 +6,7 @@ using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Storage.Memory;
+using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -159,6 +160,25 @@ public sealed class CopyRecoverySpecs
             var put = Records.Put(key, ("x", new string('x', 500)));
             return database.Commit(
                 isCopy ? new CommitRequest.CopyChunk([new(put, new Stamp(version, Peer))], copy) : TestDatabase.Remote(Peer, version, null, put));
+        }
+    }
+
+    [Fact]
+    public void A_full_quarantine_should_not_stop_a_copy_that_repeats_one_of_its_entries()
+    {
+        using var database = new TestDatabase(settings: EngineSettings.Default with { MaxQuarantineBytes = 300 });
+        var future = database.Now + 90_000;
+
+        Assert.IsType<CommitResult.Applied>(SendDeferred(future));
+        Assert.IsType<CommitResult.Applied>(SendDeferred(future));
+        Assert.IsType<CommitResult.Rejected>(SendDeferred(future + 1));
+        Assert.Equal(1, database.Engine.Counts.QuarantinedTransactions);
+
+        CommitResult SendDeferred(double version)
+        {
+            var transaction = new Transaction(new Stamp(version, Other), null, [Records.Put("a", ("x", new string('x', 500)))]);
+            var entry = new QuarantinedTransaction(transaction, Other, "it is ahead of the clock", database.Now, version - 60_000);
+            return database.Commit(new CommitRequest.Held(new HeldTransaction(entry, IsCopied: false), Peer));
         }
     }
 

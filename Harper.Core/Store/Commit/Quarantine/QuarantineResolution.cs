@@ -83,9 +83,12 @@ internal static class QuarantineResolution
 
         // The source still defers a write of this node, which matters only if this node has lost writes (rule 16).
         if (origin == group.State.Self && entry.ReleaseAt is not null && !PeerMarks.MissesOwn(group.Positions, origin)) return new CommitResult.Applied(false);
-        if (entry.ReleaseAt > group.Now && IsFull(group)) return NoRoomToWait(group, version);
-        Put(group, new StoredQuarantine(entry with { At = group.Now, Via = request.Via }, RemoteResolution.Unordered, isCopied),
-            isCopied && entry.Transaction.Changes is [var row, ..] ? PlaceOf(row) : PlaceBesideOthers(group, entry.Transaction));
+
+        // Every copy repeats all entries of its source. Those that are here already need no room, and would stop each further copy until they are due.
+        var place = isCopied && entry.Transaction.Changes is [var row, ..] ? PlaceOf(row) : PlaceBesideOthers(group, entry.Transaction);
+        var key = group.Quarantine.KeyOf(entry.Transaction.Stamp, place);
+        if (entry.ReleaseAt > group.Now && IsFull(group) && group.Quarantine.Find(key) is null) return NoRoomToWait(group, version);
+        Put(group, new StoredQuarantine(entry with { At = group.Now, Via = request.Via }, RemoteResolution.Unordered, isCopied), place);
         return new CommitResult.Applied(true);
     }
 
