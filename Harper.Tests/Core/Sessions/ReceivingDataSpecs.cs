@@ -163,6 +163,16 @@ public sealed class ReceivingDataSpecs
     }
 
     [Fact]
+    public void A_session_that_the_writer_has_no_room_for_should_wait_before_it_reconnects()
+    {
+        var full = new CommitResult.Rejected(CommitRejection.Overloaded, "the quarantine is full");
+        var drive = Copying().Applied(1).Data(Rows((1, Now + 90_000, Peer))).Applied(1, failure: full);
+
+        Assert.Equal(ConnectionEndKind.Resume, drive.Of<ReceivingEffect.Close>().Reason.Kind);
+        Assert.False(drive.State.MadeProgress);
+    }
+
+    [Fact]
     public void Rule_21_the_sources_vector_should_be_stored_before_any_row()
     {
         var chunk = Copying().Commits<CommitRequest.CopyChunk>().Single();

@@ -118,6 +118,8 @@ internal sealed class ReceivingSteps(ReceivingState state, SessionMoment moment)
         PendingBytes = State.PendingBytes - batch.Bytes,
         HandshakeLeft = State.HandshakeLeft - batch.Count,
         ProgressAt = Moment.Now,
-        MadeProgress = State.MadeProgress || batch.Count > 0,
+
+        // A quarantine can stay full for hours. After progress, the node would reconnect at once, only to have the same change refused again.
+        MadeProgress = batch.Failure?.Reason != CommitRejection.Overloaded && (State.MadeProgress || batch.Count > 0),
     };
 }
