@@ -189,10 +189,13 @@ public sealed class EdgeRecoverySpecs
     [InlineData(true, true, "store=1")]
     public void A_repaired_edge_should_remove_a_restored_row_only_if_it_knows_that_it_has_sent_it(bool wasSent, bool losesMetadata, string expected)
     {
+        // The write is older than the filter, so its log entry does not say whether it is sent.
         var store = new MemoryStore();
         var edge = Open(Edge, store);
-        if (wasSent) edge.Commit([new CommitRequest.Positions([new PositionUpdate.Given(Hub, TableFilter.All)])], Now);
+        edge.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, null)])], Now);
         var written = Write(edge, Put(1, store: 1)).Version;
+        edge.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, Filter)])], Now);
+        if (wasSent) edge.Commit([new CommitRequest.Positions([new PositionUpdate.Given(Hub, TableFilter.All)])], Now);
         var sweep = Sweep((Edge, written)) with { TakenUpTo = written };
         Bring(edge, Hub, sweep);
         Assert.Equal("", TextOf(edge, 1));
@@ -202,6 +205,40 @@ public sealed class EdgeRecoverySpecs
         Assert.False(edge.Positions.Taken[Hub].Allows(Table));
         Bring(edge, Hub, sweep with { IsGiven = edge.Positions.Given.GetValueOrDefault(Hub, TableFilter.All).Allows(Table) });
         Assert.Equal(expected, TextOf(edge, 1));
+    }
+
+    [Theory]
+    [InlineData(true, "")]
+    [InlineData(false, "n=7 store=1")]
+    public void An_edge_with_damaged_metadata_should_remove_a_restored_row_if_the_hub_has_received_its_writes(bool isReceived, string expected)
+    {
+        var store = new MemoryStore();
+        var edge = Open(Edge, store);
+        var (created, changed) = (Write(edge, Put(1, store: 1)).Version, Write(edge, Patch(1, "n", 7)).Version);
+        var sweep = Sweep((Edge, changed)) with { TakenUpTo = changed };
+        Bring(edge, Hub, sweep);
+        Assert.Equal("", TextOf(edge, 1));
+
+        edge = Repair(Edge, store, [Family.Rows, Family.Meta]);
+        Bring(edge, Hub, sweep with { IsGiven = false, TakenUpTo = isReceived ? changed : created });
+        Assert.Equal(expected, TextOf(edge, 1));
+    }
+
+    [Fact]
+    public void A_repair_should_not_mark_a_restored_row_for_copies_if_the_edge_had_moved_it_out_of_its_filter()
+    {
+        var store = new MemoryStore();
+        var edge = Open(Edge, store);
+        Write(edge, Put(1, store: 1));
+        var moved = Write(edge, Patch(1, "store", 2)).Version;
+        Bring(edge, Hub, Sweep((Edge, moved)) with { TakenUpTo = moved });
+        edge.Commit([new CommitRequest.Settle(Now + 10)], Now + 20);
+        Assert.Equal(0, Mark());
+
+        edge = Repair(Edge, store, [Family.Rows]);
+        Assert.Equal(("store=2", 0d), (TextOf(edge, 1), Mark()));
+
+        double Mark() => GivenMarks.Of(store, edge.Catalog.Find(Table)!.Id, KeyCodec.FromNumber(1));
     }
 
     [Theory]

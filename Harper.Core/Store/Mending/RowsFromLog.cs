@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Storage;
@@ -19,6 +20,7 @@ internal static class RowsFromLog
         var stretches = lost.Where(stretch => stretch.Family == Family.Rows).ToList();
         if (stretches.Count == 0) return [];
         var rows = new Dictionary<RowAddress, Row>();
+        var (lastGiven, moved) = (new Dictionary<RowAddress, double>(), new HashSet<RowAddress>());
         var key = new ByteBuilder(64);
         foreach (var transaction in Transactions(state))
         {
@@ -29,6 +31,9 @@ internal static class RowsFromLog
                 if (!stretches.Any(stretch => stretch.Holds(key.Written))) continue;
                 var address = new RowAddress(table.Id, logged.Change.Key);
                 rows[address] = RowMerge.Apply(rows.GetValueOrDefault(address), logged.Change, transaction.Stamp, table.Expiry).Row;
+                if (logged.Note is not { } note || !note.Kind.HasFlag(RowNoteKind.Given)) continue;
+                lastGiven[address] = transaction.Stamp.Version;
+                if (!note.Before.IsEmpty && !note.Before.SequenceEqual(note.After)) moved.Add(address);
             }
         }
 
@@ -39,6 +44,9 @@ internal static class RowsFromLog
             StoreKeys.Row(key.Clear(), address.Table, address.Key.Span);
             RowCodec.Write(row, value, state.ById[address.Table].Shapes);
             batch.Put(Family.Rows, key.Written, value.Written);
+
+            // With a mark, the edge's copy would send a row that it has moved out of its filter, although the hubs may have deleted that row since.
+            if (row.HasValues && !moved.Contains(address)) RestoreGivenMark(state, batch, address, lastGiven.GetValueOrDefault(address));
         }
 
         // Merging the log's changes can give a row a shape that no stored row has had.
@@ -46,6 +54,17 @@ internal static class RowsFromLog
         foreach (var table in state.ById.Values) sealing.WriteShapes(batch, table);
         if (batch.Bytes > 0) state.Store.Write(batch, sync: false);
         return rows.Where(row => row.Value.Base == default).Select(row => row.Key);
+    }
+
+    /// <summary>
+    /// The log of an edge also restores rows that a hub had removed, and their marks went with them. The mark lets the next copy remove such a row again,
+    /// even if the edge has lost its record of what it has sent (rule 50).
+    /// </summary>
+    private static void RestoreGivenMark(DatabaseState state, IStoreBatch batch, RowAddress address, double version)
+    {
+        if (version == 0 || version <= GivenMarks.Of(state.Store, address.Table, address.Key)) return;
+        byte[] key = [.. GivenMarks.PrefixOf(address.Table), .. address.Key.Span];
+        batch.Put(Family.Index, key, new ByteBuilder(8).Double(version).Written);
     }
 
     /// <summary>The readable transactions of the log.</summary>
