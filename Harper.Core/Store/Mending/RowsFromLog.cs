@@ -63,8 +63,7 @@ internal static class RowsFromLog
     private static void RestoreGivenMark(DatabaseState state, IStoreBatch batch, RowAddress address, double version)
     {
         if (version == 0 || version <= GivenMarks.Of(state.Store, address.Table, address.Key)) return;
-        byte[] key = [.. GivenMarks.PrefixOf(address.Table), .. address.Key.Span];
-        batch.Put(Family.Index, key, new ByteBuilder(8).Double(version).Written);
+        GivenMarks.Put(batch, address.Table, address.Key, version);
     }
 
     /// <summary>The readable transactions of the log.</summary>

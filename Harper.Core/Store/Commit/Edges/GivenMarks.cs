@@ -26,6 +26,9 @@ internal static class GivenMarks
     public static double Of(IReadView view, TableDefinition table, RecordKey key) =>
         new ByteBuilder(8) is var mark && view.StoreOf(table)?.Snapshot.TryGet(Family.Index, KeyOf(table.Id, key), mark) == true ? VersionIn(mark) : 0;
 
+    public static void Put(IStoreBatch batch, int table, RecordKey key, double version) =>
+        batch.Put(Family.Index, KeyOf(table, key), new ByteBuilder(8).Double(version).Written);
+
     /// <summary>Whether the edge gives its write with this stamp to its hubs. A write of this group has no mark yet.</summary>
     public static bool Reaches(CommitGroup group, PendingRow row, Stamp stamp) => Of(group.State.Store, row.Table.Id, row.Key) >= stamp.Version
         || (row.Changed && group.Logged.Any(entry => entry.Stamp == stamp && entry.Changes.Any(logged => logged.Change.Key == row.Key
@@ -116,7 +119,7 @@ internal static class GivenMarks
                 if (logged.Note is not { } note || !group.State.Tables.TryGetValue(logged.Change.Table, out var table)) continue;
                 var (key, version) = (logged.Change.Key, entry.Stamp.Version);
                 if (double.IsNaN(entry.Previous) ? version > Of(group.State.Store, table.Id, key) : note.Kind.HasFlag(RowNoteKind.Given))
-                    group.Batch.Put(Family.Index, KeyOf(table.Id, key), new ByteBuilder(8).Double(version).Written);
+                    Put(group.Batch, table.Id, key, version);
             }
         }
 
