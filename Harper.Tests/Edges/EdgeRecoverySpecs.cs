@@ -261,6 +261,31 @@ public sealed class EdgeRecoverySpecs
         Assert.Equal(quarantined == 0, TextOf(hub, 1).Contains("n=7", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_hub_should_quarantine_a_withheld_increment_that_arrives_after_its_version_was_settled(bool wasSentBefore, int quarantined)
+    {
+        var narrower = new RowFilter(Edge, Where, [new(Table, new("open", ["1"]))]);
+        var hub = Open(Hub);
+        hub.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Edge, narrower)])], Now - 900);
+        var order = new EncodedRecord(new Shape(["store", "open", "n"]), new byte[] { 1, 1, 0 });
+        var created = new CopiedChange(Put(1, store: 1) with { Value = order }, new(Now - 50, Other));
+        var addition = new EncodedRecord(new Shape(["n"]), Counter.EncodeAdd(7));
+        var added = new CopiedChange(Patch(1, "n", 0) with { Value = addition }, new(Now - 40, Edge));
+        Take(hub, Other, created.Stamp, created.Change);
+        if (wasSentBefore) Send();
+        hub.Commit([new CommitRequest.Remote(new Transaction(new(Now - 30, Edge), null, []), 0, Edge, false, null) { Rows = narrower }], Now);
+        hub.Commit([new CommitRequest.Settle(Now - 10)], Now);
+
+        Send();
+
+        Assert.Equal(quarantined, hub.Counts.QuarantinedTransactions);
+        Assert.Equal(wasSentBefore ? "n=7 open=1 store=1" : "n=0 open=1 store=1", TextOf(hub, 1));
+
+        void Send() => hub.Commit([new CommitRequest.FilteredRows(narrower, Edge, [new(created, Leaves: false), new(added, Leaves: false)], null)], Now);
+    }
+
     [Fact]
     public void An_edge_should_not_send_settled_changes_again_with_a_copy()
     {

@@ -114,12 +114,14 @@ internal static class EdgeResolution
             if (filter.Edge != group.State.Self) LeaveOutPurged(group, request.Via, taken);
             else if (DefersWholeRow(group, request, taken)) continue;
             var summed = filter.Edge == group.State.Self && taken.Count > 0 && IsOfSpreadTable(group, change) ? CopiedSums.United(group, taken) : null;
+            var late = LateIncrements.Among(group, filter, taken);
             var hasLeftOut = watermarks.Count == 0 && LeaveOutAddedUp(group, taken);
             if (taken.Count > 0) taken.AddRange(watermarks);
 
             // A hub logs all, because its peers hear of these rows by no copy.
             changed += CopyResolution.MergeAll(group, [.. taken], request.Via, fromOriginal: false, isLate: request.Sweep is null, findsSummed: !hasLeftOut);
             if (summed is var (row, united)) group.Replace(row, united);
+            LateIncrements.QuarantineMissing(group, filter, late);
         }
 
         return new CommitResult.Applied(changed > 0);
