@@ -35,7 +35,7 @@ public sealed class V5BlobSpecs : ClusterSpecBase
 
         // Content that v5 cannot read is counted, and its row comes all the same.
         await SendAsync(source, 4, "21");
-        await source.Sockets.Keys.Single().SendAsync(new ControlFrame.BlobChunk("21", null, true, "Error: ENOENT", default, ErrorCode: "ENOENT"));
+        await source.Subscribed.Single().SendAsync(new ControlFrame.BlobChunk("21", null, true, "Error: ENOENT", default, ErrorCode: "ENOENT"));
         await Wait.UntilAsync(
             async () => node.Has("dog", 4) && (await node.CallAsync(new { operation = "cluster_status" })).GetRawText() is var status
                 && ((string[])["\"blobReplicationFailures\":1", "lastBlobFailure", "lastLiveness"]).All(status.Contains),
@@ -116,7 +116,7 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => IsInStep(DatabaseName.System), "v5 is in step for other databases");
         Assert.False(IsInStep(DatabaseName.Data));
 
-        await source.Sockets.Keys.Single().SendAsync(Piece("20", "te", true, "9"));
+        await source.Subscribed.Single().SendAsync(Piece("20", "te", true, "9"));
         await Wait.UntilAsync(() => node.Has("dog", 3) && engine.Positions.Cursors.ContainsKey(source.Name), "the last row and the position are here");
         await Wait.UntilAsync(() => IsInStep(DatabaseName.Data), "v5 is in step");
         Assert.Equal("abcdef abcdef late", $"{await PictureAsync(node, 1)} {await PictureAsync(node, 2)} {await PictureAsync(node, 3)}");
@@ -148,7 +148,7 @@ public sealed class V5BlobSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Confirmed.ContainsKey(new NodeName(Second)), "it is copied on");
         if (isAway) await behind.DisposeAsync();
 
-        await source.Sockets.Keys.Single().SendAsync(Piece("20", "te", true, "9"));
+        await source.Subscribed.Single().SendAsync(Piece("20", "te", true, "9"));
         await Wait.UntilAsync(() => node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Cursors.ContainsKey(source.Name), "the late row is stored");
         if (restarts) await RestartAsync(node);
         if (isAway) behind = await RestartAsync(behind);
@@ -178,7 +178,7 @@ public sealed class V5BlobSpecs : ClusterSpecBase
 
     private static async Task SendAsync(V5Node source, int key, string file, params string[] pieces)
     {
-        var socket = source.Sockets.Keys.Single();
+        var socket = source.Subscribed.Single();
         source.Log(Row(source, key, file));
         for (var i = 0; i < pieces.Length; i++)
             await socket.SendAsync(Piece(file, pieces[i], i == pieces.Length - 1, "7"));

@@ -143,6 +143,9 @@ internal sealed class V5Node(string name) : ScriptedNode(name)
 
     public ConcurrentDictionary<V5Sending, bool> Sockets { get; } = new();
 
+    /// <summary>The sockets that replicate. Five seconds after its start, a node opens another one to ask for the time.</summary>
+    public List<V5Sending> Subscribed => [.. Sockets.Keys.Where(socket => socket.Request is not null)];
+
     public async Task ServeAsync(IPeerSocket socket)
     {
         var sending = new V5Sending(this, socket);

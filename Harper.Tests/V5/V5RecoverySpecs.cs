@@ -37,7 +37,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         if (byItsStatus)
         {
             received = lost;
-            await peer.Sockets.Keys.Single().CutAsync();
+            await peer.Subscribed.Single().CutAsync();
         }
         else
         {
@@ -250,7 +250,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Connected.Contains(V5), "the copy is here");
 
         // A command, one more element of a position and of a schema, and two types of changes.
-        var socket = peer.Sockets.Keys.Single();
+        var socket = peer.Subscribed.Single();
         await socket.SendAsync([0x92, 0xCC, 150, 0x01]);
         await socket.SendAsync([0x93, 0xCC, 143, 0x01, 0x80]);
         await socket.SendAsync([0x95, 0xCC, 145, 0x90, 0xA4, .. "data"u8, 0xC0, 0x90]);
@@ -288,8 +288,8 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         var peer = new V5Node(V5).Listen(Network);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
         var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data", "system"] }.With(V5));
-        await Wait.UntilAsync(() => node.Has("dog", 1) && peer.Sockets.Keys.Count(socket => socket.Confirmed > 0) == 2 && peer.Sockets.Count == 2, "both databases are copied");
-        var (system, data) = (peer.Sockets.Keys.Single(socket => socket.Database.IsSystem), peer.Sockets.Keys.Single(socket => !socket.Database.IsSystem));
+        await Wait.UntilAsync(() => node.Has("dog", 1) && peer.Sockets.Keys.Count(socket => socket.Confirmed > 0) == 2 && peer.Subscribed.Count == 2, "both databases are copied");
+        var (system, data) = (peer.Subscribed.Single(socket => socket.Database.IsSystem), peer.Subscribed.Single(socket => !socket.Database.IsSystem));
 
         if (!isLate) await DisconnectAsync();
         await system.SendAsync(new ControlFrame.DbSchema([], DatabaseName.Data));

@@ -62,7 +62,7 @@ public sealed class V5RemovalSpecs : ClusterSpecBase
         to.Map(1);
         to.Text(Leaving);
         floor(to);
-        return _peer.Sockets.Keys.Single(socket => socket.Database == DatabaseName.Data).SendAsync(bytes.WrittenSpan.ToArray());
+        return _peer.Subscribed.Single(socket => socket.Database == DatabaseName.Data).SendAsync(bytes.WrittenSpan.ToArray());
     }
 
     private async Task<string> AskAsync(params string[] databases)

@@ -113,12 +113,12 @@ public sealed class V5StepSpecs : ClusterSpecBase
         peer.Put("dog", 2, new JsonObject { ["id"] = 2, ["name"] = "of a node that is gone" }, old, "127.0.0.77");
         var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(V5, Other));
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Has("dog", 2), "the copy is here");
-        await Wait.UntilAsync(() => Positions(node).Cursors.TryGetValue(peer.Name, out var start) && peer.Sockets.Keys.Single().Confirmed == start, "its start is confirmed");
+        await Wait.UntilAsync(() => Positions(node).Cursors.TryGetValue(peer.Name, out var start) && peer.Subscribed.Single().Confirmed == start, "its start is confirmed");
         await node.InsertAsync("dog", 3, "own");
         for (var round = 0; round < 10; round++)
         {
             V5Sending[] sockets = [];
-            await Wait.UntilAsync(() => node.Connected.Contains(V5) && (sockets = [.. peer.Sockets.Keys]).Length == 1, "it is connected by one socket");
+            await Wait.UntilAsync(() => node.Connected.Contains(V5) && (sockets = [.. peer.Subscribed]).Length == 1, "it is connected by one socket");
 
             // Who comes and goes is a member that was never there, and one that is.
             await node.WriteNodeRecordAsync($$"""{"name":"127.0.0.{{100 + round}}","url":"ws://127.0.0.{{100 + round}}:9933","replicates":true}""");
@@ -152,7 +152,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         other.Put("dog", 9, new JsonObject { ["id"] = 9 });
         var node = await StartAsync();
         await Wait.UntilAsync(() => peer.Sockets.Keys.Any(socket => socket.Confirmed > 0), "the copy is confirmed");
-        var congestion = peer.Sockets.Keys.Single().Congestion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var congestion = peer.Subscribed.Single().Congestion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         for (var id = 2; id <= 4; id++) peer.Put("dog", id, new JsonObject { ["id"] = id });
         await Wait.UntilAsync(() => congestion.Task.IsCompleted, "a change is read and not sent");
 
@@ -169,7 +169,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
         var node = await StartAsync();
         await Wait.UntilAsync(() => peer.Sockets.Keys.Any(socket => socket.Confirmed > 0), "the copy is confirmed");
-        var first = peer.Sockets.Keys.Single();
+        var first = peer.Subscribed.Single();
         first.Congestion = new();
         peer.Put("dog", 2, new JsonObject { ["id"] = 2 });
         peer.Purge(peer.Put("dog", 3, new JsonObject { ["id"] = 3 }));
@@ -260,7 +260,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
         peer.Put("dog", 2, new JsonObject { ["id"] = 2 });
         await Wait.UntilAsync(() => node.Has("dog", 2), "it streams");
         var before = Positions(node).Cursors[peer.Name];
-        var socket = peer.Sockets.Keys.Single();
+        var socket = peer.Subscribed.Single();
         await socket.SendAsync(new ControlFrame.SequenceIdUpdate(V5Node.Now - (3 * 86_400_000.0)));
         peer.Put("dog", 3, new JsonObject { ["id"] = 3 }, V5Node.Now - (2 * 86_400_000.0), "127.0.0.77");
         await Wait.UntilAsync(() => node.Has("dog", 3), "what it relays is old, and so is its position");
