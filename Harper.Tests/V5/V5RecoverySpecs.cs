@@ -288,7 +288,8 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         var peer = new V5Node(V5).Listen(Network);
         peer.Put("dog", 1, new JsonObject { ["id"] = 1 });
         var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data", "system"] }.With(V5));
-        await Wait.UntilAsync(() => node.Has("dog", 1) && peer.Sockets.Keys.Count(socket => socket.Confirmed > 0) == 2 && peer.Subscribed.Count == 2, "both databases are copied");
+        await Wait.UntilAsync(
+            () => node.Has("dog", 1) && peer.Subscribed.Count(socket => socket.Confirmed > 0) == 2 && peer.Subscribed.Count == 2, "both databases are copied");
         var (system, data) = (peer.Subscribed.Single(socket => socket.Database.IsSystem), peer.Subscribed.Single(socket => !socket.Database.IsSystem));
 
         if (!isLate) await DisconnectAsync();

@@ -113,7 +113,8 @@ public sealed class V5StepSpecs : ClusterSpecBase
         peer.Put("dog", 2, new JsonObject { ["id"] = 2, ["name"] = "of a node that is gone" }, old, "127.0.0.77");
         var node = await StartAsync(new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"] }.With(V5, Other));
         await Wait.UntilAsync(() => node.Has("dog", 1) && node.Has("dog", 2), "the copy is here");
-        await Wait.UntilAsync(() => Positions(node).Cursors.TryGetValue(peer.Name, out var start) && peer.Subscribed.Single().Confirmed == start, "its start is confirmed");
+        await Wait.UntilAsync(
+            () => Positions(node).Cursors.TryGetValue(peer.Name, out var start) && peer.Subscribed.Single().Confirmed == start, "its start is confirmed");
         await node.InsertAsync("dog", 3, "own");
         for (var round = 0; round < 10; round++)
         {
