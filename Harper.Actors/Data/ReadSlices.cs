@@ -47,6 +47,13 @@ internal sealed class ReadSlices(OperationSettings settings, CancellationToken c
 
     public void RenewDeadline() => _since = settings.ReadClock.GetTimestamp();
 
+    /// <summary>For a read that polls for the work of another.</summary>
+    public Task SleepAsync()
+    {
+        CheckDeadline();
+        return Task.Delay(TimeSpan.FromMilliseconds(1), settings.ReadClock, cancellation);
+    }
+
     public async ValueTask PauseAsync()
     {
         CheckDeadline();

@@ -45,7 +45,7 @@ internal static class DamagedDatabase
         var hasPeers = !name.IsSystem;
         // The members are listed in this very database, so look into the mended files.
         Action<IOrderedStore>? look = name.IsSystem ? store => hasPeers = services.HasPeers(name, services.OpenEngine(name, store, services.Clock.NowMs)) : null;
-        var mending = StoreMending.Run(services.Stores, folder, name, services.Self, Guid.NewGuid, look);
+        var mending = StoreMending.Run(services.Stores, folder, name, services.Self, Guid.NewGuid, look, services.Dialect);
         if (!hasPeers)
         {
             mending.Discard();

@@ -43,7 +43,8 @@ internal sealed class DatabasesActor : DescribedActor, IWithTimers
         Receive<Verified>(_ => ScheduleVerification());
         Receive<MendDue>(due =>
         {
-            if (_state != "closing" && _databases.TryGetValue(due.Name, out var entry)) Mend(entry);
+            // The opening of the system database, or a request, may have started the repair before this timer.
+            if (_state != "closing" && _databases.TryGetValue(due.Name, out var entry) && entry.Child is null) Mend(entry);
         });
         Receive<DatabaseProtocol.Closed>(message => Entry(message.Name).Problem = message.Problem);
         Receive<DatabaseProtocol.CloseAll>(OnCloseAll);

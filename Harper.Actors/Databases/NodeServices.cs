@@ -24,6 +24,9 @@ public sealed record NodeServices
 
     public required OpenEngine OpenEngine { get; init; }
 
+    /// <summary>The dialect of the engines, for a repair, which runs without one.</summary>
+    internal Core.Constraints.IExpressionDialect? Dialect { get; init; }
+
     public required DatabaseFolders Folders { get; init; }
 
     /// <summary>

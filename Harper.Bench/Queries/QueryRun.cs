@@ -16,8 +16,8 @@ internal sealed record QueryFigures(string Name, double First, double FirstOfPos
 /// <summary>Both systems with tables of one size. It asks them the same queries, compares the answers and measures the CPU of each server.</summary>
 internal sealed class QueryRun : IDisposable
 {
-    /// <summary>A node compiles a method well only after hundreds of calls.</summary>
-    private const int WarmUpRequests = 6000;
+    /// <summary>The JIT instruments a method after 400 calls, and optimizes it after 400 more. The queries share these requests.</summary>
+    private const int WarmUpRequests = 36_000;
 
     private const double QuickMilliseconds = 5;
 

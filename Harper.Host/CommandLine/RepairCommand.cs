@@ -51,7 +51,7 @@ internal static class RepairCommand
     private static bool Repair(DatabaseName name, DatabaseFolders folders, RocksStoreFactory stores, NodeName self, bool acceptLoss, TextWriter output)
     {
         var folder = folders.FolderOf(name);
-        var mending = StoreMending.Run(stores, folder, name, self, Guid.NewGuid);
+        var mending = StoreMending.Run(stores, folder, name, self, Guid.NewGuid, look: null, Postgres.PostgresModule.Dialect);
         if (mending.Report.Damage.IsEmpty)
         {
             mending.Discard();

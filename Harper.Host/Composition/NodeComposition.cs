@@ -113,6 +113,7 @@ internal sealed class NodeComposition
                 Settings = settings,
                 Stores = stores,
                 OpenEngine = (name, store, now) => DatabaseEngine.Open(store, name, self, engine, now, Guid.NewGuid),
+                Dialect = engine.Dialect,
                 Folders = new DatabaseFolders(
                     config.Storage.Path, config.Storage.DatabasePaths.ToImmutableDictionary(pair => new DatabaseName(pair.Key), pair => pair.Value)),
                 Fail = fail,

@@ -108,8 +108,9 @@ internal sealed partial class OperationsEndpoint(
     {
         var why = Life.Probe(context.Connection.RemoteIpAddress ?? IPAddress.None);
 
-        // Earlier releases ignore the parameter, so a load balancer can use it throughout a rolling upgrade.
+        // Earlier releases ignore the parameters, so a load balancer can use them throughout a rolling upgrade.
         if (context.Request.Query.ContainsKey("strict")) why ??= Readiness.FaultOf(Life.Parts) ?? (LacksComponent() ? "lacks a deployed component" : null);
+        if (context.Request.Query.ContainsKey("quorum") && Life.Parts.Consensus.Alarms().Any()) why ??= "has no quorum";
         return why is null ? HealthAsync(context, started) : TextAsync(context, 503, $"HarperDB is running, and {why}.", started);
     }
 

@@ -142,7 +142,7 @@ internal sealed partial class TlsListener(TlsListenerOptions options, ILogger<Tl
         catch (Exception failure) when (failure is AuthenticationException or IOException or InvalidOperationException or NotSupportedException)
         {
             var isOfCertificate = options.Demand == ClientCertificateDemand.Required;
-            Refuse(remote, (isOfCertificate ? shown?.Claim.Problem : null) ?? (failure.InnerException ?? failure).Message);
+            Refuse(remote, (isOfCertificate ? shown?.Claim.Problem : null) ?? failure.GetBaseException().Message);
         }
         catch (OperationCanceledException)
         {

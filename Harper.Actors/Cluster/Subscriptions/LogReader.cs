@@ -33,6 +33,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         Withheld = dialect.Withheld,
         Peer = dialect.Holder,
         IsEdge = origin => source.Database.Engine.Positions.FilterOfEdge(origin) is not null,
+        Through = source.Database.Engine.Positions.Through,
         Rows = plan.Rows is not { } rows ? null : new RowSifting(rows, plan, source.Self, (table, key) =>
         {
             using var view = source.Database.OpenView();

@@ -18,8 +18,7 @@ internal static class KindChecks
             if (tables.Count == 0) return;
 
             // Another statement may have the survey, and then this one can only wait.
-            slices.CheckDeadline();
-            await Task.Delay(1, cancellation).ConfigureAwait(false);
+            await slices.SleepAsync().ConfigureAwait(false);
         }
     }
 

@@ -89,7 +89,15 @@ export class Profile {
     return this.page.evaluate(async wanted => {
       const found = [];
       for (const { name } of await indexedDB.databases()) {
-        const database = await new Promise(resolve => indexedDB.open(name).onsuccess = ({ target }) => resolve(target.result));
+        const database = await new Promise(resolve => Object.assign(indexedDB.open(name), {
+          onsuccess: ({ target }) => resolve(target.result),
+          // The page has deleted the database since it was listed, and opening it must not create it again.
+          onupgradeneeded: ({ target }) => {
+            target.transaction.abort();
+            resolve();
+          },
+        }));
+        if (!database) continue;
         database.onversionchange = () => database.close();
         for (const part of [...database.objectStoreNames].filter(one => wanted?.includes(one) ?? true))
           found.push(name, await new Promise(resolve =>

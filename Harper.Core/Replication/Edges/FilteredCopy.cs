@@ -46,8 +46,8 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
         let table = view.Catalog.Find(change.Table)
         let row = table is null ? null : view.ReadRow(table, change.Key)
         where row is not null || (table is not null && Routing.SpreadFilter.Applies(table))
-        from stamp in row is null ? [transaction.Stamp] : new[] { filter.Down[change.Table].DecidedBy(row), transaction.Stamp }
-        select (RowSifting.StubOf(change.Table, change.Key), stamp);
+        from replacing in Replacement(table, change.Key, row, transaction.Stamp)
+        select replacing;
 
     /// <summary>The changes by which an edge has given rows away, as far as no row of its copy shows them. The copy's vector passes over them.</summary>
     public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied) =>
@@ -60,6 +60,29 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
         let isCopied = filter.Up.GetValueOrDefault(table.Name)?.Matches(row) ?? row is not null
         where !isCopied && GivenTo(view, table, logged.Change.Key, row) is null
         select (logged, entry.Stamp);
+
+    /// <summary>The hub's own writes that an edge still defers. No row of the copy shows them, and the hub may have lost them (rule 16).</summary>
+    public IEnumerable<(LoggedChange Logged, Stamp Stamp)> DeferredOf(NodeName? hub, IReadView view, HeldStretch quarantine, Membership.TableFilter copied) =>
+        from held in quarantine.Transactions.Concat(quarantine.Deferred ?? [])
+        let transaction = held.Entry.Transaction
+        where !_toEdge && transaction.Stamp.Origin == hub && held.Entry.ReleaseAt is not null
+        from change in transaction.Changes
+        where change.Kind != ChangeKind.Message && copied.Allows(change.Table)
+        let table = view.Catalog.Find(change.Table)
+        where table is not null && Limits(table) && !Routing.SpreadFilter.Applies(table)
+        select (new LoggedChange(change, IsStub: false), transaction.Stamp);
+
+    /// <summary>A row that is the edge's follows its removal at once, because the edge may ignore the rest of this copy and never ask for another.</summary>
+    private IEnumerable<(LoggedChange, Stamp)> Replacement(TableDefinition table, RecordKey key, Row? row, Stamp refused)
+    {
+        var (condition, stub) = (filter.Down[table.Name], RowSifting.StubOf(table.Name, key));
+        if (row is not null) yield return (stub, condition.DecidedBy(row));
+        yield return (stub, refused);
+
+        // Only the copy itself brings the contents of blobs, and the rows of a sharded table.
+        if (row is null || !condition.Matches(row) || Values.BlobValue.Files(row.Value) is not null || Routing.SpreadFilter.Applies(table)) yield break;
+        foreach (var (change, stamp) in CounterWatermarks.ChangesOf(table.Name, key, row)) yield return (new LoggedChange(change, IsStub: false), stamp);
+    }
 
     /// <summary>Without a sending condition, the log has no notes, and the edge gives all of its own writes.</summary>
     private bool IsGiven(LoggedTransaction entry, LoggedChange logged)
@@ -83,15 +106,23 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
     private long AddReceipt(TableDefinition table, RecordKey key, Row row)
     {
         if (!_toEdge || !table.Allows(TableFeature.RowFilter)) return 0;
-        var last = row.Stamps.Where(stamp => stamp.Origin == filter.Edge).DefaultIfEmpty().Max();
+        var last = row.LastWriteOf(filter.Edge);
         if (last == default) return 0;
         _receipts.Add((RowSifting.StubOf(table.Name, CopyWalk.Owned(key)), last));
         return key.Length;
     }
 
     /// <summary>The last change that the edge gives of a row which is no longer its own; null: the copy brings nothing of the row.</summary>
-    private Stamp? GivenTo(IReadView view, TableDefinition table, RecordKey key, Row? row) => givesAway && row is { HasValues: true }
-        && new Stamp(GivenMarks.Of(view, table, key), self) is var given && given.Version > 0 && row.Has(given) ? given : null;
+    private Stamp? GivenTo(IReadView view, TableDefinition table, RecordKey key, Row? row)
+    {
+        if (!givesAway || row is not { HasValues: true }) return null;
+        var given = new Stamp(GivenMarks.Of(view, table, key), self);
+        if (given.Version == 0) return null;
+
+        // The marked write may be overwritten, but not the withheld writes that were to be sent with it.
+        var hasEarlierWrite = filter.SendsLess(table.Name) && row.Stamps.Any(stamp => stamp.Origin == self && stamp < given);
+        return hasEarlierWrite || row.Has(given) ? given : null;
+    }
 
     private bool Limits(TableDefinition table) => filter.Limits(table.Name, _toEdge);
 

@@ -43,6 +43,7 @@ internal static class ReceivingRows
         var request = new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep)
         {
             AskedAt = step.Copying.AskedAt,
+            SourceDamagedUpTo = DamagedUpTo(step, section),
             Withheld = step.State.Theirs is { Declined: var declined } ? context.Withheld.Or(declined) : context.Withheld,
         };
         step.Apply(request, null, bytes);
@@ -54,6 +55,15 @@ internal static class ReceivingRows
     {
         var rows = transaction.Changes.RemoveAll(each => each.Kind is not (ReceivedKind.Change or ReceivedKind.Blobs) || !Takes(step, each.Change.Table));
         if (!rows.IsEmpty) On(step, transaction with { Changes = rows }, bytes: 0);
+    }
+
+    /// <summary>Ahead of its rows, an edge's copy sends changes from its log. Those have no range.</summary>
+    private static double DamagedUpTo(ReceivingSteps step, ReceivedTransaction section)
+    {
+        if (step.State is not { TakesRows: true, Copying.Cursor: { } cursor }) return 0;
+        if (!step.Context.IsFromEdge) return cursor.Purges?.AnyLossUpTo ?? 0;
+        var ofRows = cursor.Purges?.LostUpTo ?? 0;
+        return section.Range is null && cursor.EdgeVector is { } edge ? Math.Max(ofRows, edge.OwnFloor) : ofRows;
     }
 
     private static bool Takes(ReceivingSteps step, TableName table) => Limits(step.Context, table) && Intake.Passes(step.Context, step.Moment.Catalog, table);

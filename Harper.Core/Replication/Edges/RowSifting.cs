@@ -55,7 +55,11 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
 
             // The edge has a row that it has created, unless its write came late from another hub.
             var isCreatedByEdge = entry.Stamp.Origin == filter.Edge && !double.IsNaN(entry.Previous) && logged.Note!.Kind.HasFlag(RowNoteKind.New);
-            if (!isCreatedByEdge) Add(logged, entry.Stamp);
+
+            // While this hub deferred the creation, it may have rejected a patch that left the sending filter, and so removed the row from the edge.
+            // It may also have rejected the creation itself before a rollback.
+            var mayBeRemoved = filter.SendsLess(logged.Change.Table) || entry.Stamp.Version <= plan.AppliedByEdge;
+            if (!isCreatedByEdge || mayBeRemoved) Add(logged, entry.Stamp);
         }
 
         Flush(entry, send);
@@ -109,7 +113,7 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
             SendPresent(table, change.Key, condition, entry.Stamp);
         if (!logged.IsTaken) return false;
         if (!was && !stays) return !_toEdge && note.Kind.HasFlag(RowNoteKind.Given);
-        if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, change.Key, condition, note.Kind.HasFlag(RowNoteKind.Given), entry.Stamp);
+        if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, logged, condition, entry.Stamp);
         var isMissed = _missed.Count > 0 && (stays ? _missed.Contains((table.Name, change.Key)) : _missed.Remove((table.Name, change.Key)));
         if (!isMissed && note.Kind.HasFlag(RowNoteKind.FollowsUnsent) && read(table, change.Key) is { IsGoneHere: false } whole)
             AddRow(table, change.Key, whole, upTo: entry.Stamp with { Version = Math.BitDecrement(entry.Stamp.Version) });
@@ -130,19 +134,29 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     private static bool IsAstray(in LoggedChange logged, Stamp stamp, Row? row, RowCondition condition) =>
         condition.Matches(row) ? logged.IsStub && !row!.Has(stamp) && stamp > row.Base : logged.IsStub || (row is not null && row.Base != default);
 
-    /// <summary>Adds the row, which holds the change. Returns true if the change must go by itself, because a hub has removed the row from this edge.</summary>
-    /// <param name="isGiven">An edge has made the row its own, so its hub gets it even if it has been given away since.</param>
-    private bool Enter(TableDefinition table, RecordKey key, RowCondition condition, bool isGiven, Stamp stamp)
+    /// <summary>Adds a row that has started to match. Returns true if the change must be sent too, because the row lacks it.</summary>
+    private bool Enter(TableDefinition table, in LoggedChange logged, RowCondition condition, Stamp stamp)
     {
+        var key = logged.Change.Key;
         var row = read(table, key);
-        if (isGiven && row is null) return true;
+        if (logged.Note!.Kind.HasFlag(RowNoteKind.Given)) return EnterFromEdge(table, logged.Change, row, condition, stamp);
         if (condition.Matches(row)) AddRow(table, key, row!);
-        else if (isGiven && row is { IsGoneHere: false }) AddRow(table, key, row, upTo: condition.DecidedBy(row));
         else _missed.Add((table.Name, CopyWalk.Owned(key)));
         if (!_toEdge || !AgreedOrigin.Is(stamp.Origin) || condition.Matches(row)) return false;
         if (row is null) LeaveAsOfNow(table, key, stamp);
         else Leave(table, key, condition, row, row.Latest);
         return false;
+    }
+
+    /// <summary>
+    /// The hub gets a row that this edge has made match, even if the edge has moved it out since. If a hub has removed or replaced the row meanwhile,
+    /// only the log still has the change.
+    /// </summary>
+    private bool EnterFromEdge(TableDefinition table, in Change change, Row? row, RowCondition condition, Stamp stamp)
+    {
+        if (row is null or { IsGoneHere: true }) return true;
+        AddRow(table, change.Key, row, upTo: condition.Matches(row) ? null : condition.DecidedBy(row));
+        return !row.Has(stamp) && !CounterWatermarks.Covers(row, stamp) && RowMerge.Apply(row, change, stamp, ExpiryRule.Of(table)).Changed;
     }
 
     private void SendPresent(TableDefinition table, RecordKey key, RowCondition condition, Stamp stamp)
@@ -178,8 +192,18 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         if (condition.Matches(row)) AddRow(table, key, row!);
     }
 
-    private void Leave(TableDefinition table, RecordKey key, RowCondition condition, Row? now, Stamp stamp) =>
-        Add(StubOf(table.Name, key), now is null ? stamp : condition.DecidedBy(now));
+    private void Leave(TableDefinition table, RecordKey key, RowCondition condition, Row? now, Stamp stamp)
+    {
+        var decided = now is null ? stamp : condition.DecidedBy(now);
+
+        // Without this receipt, an edge whose writes are not confirmed yet would keep the row, and ask for a copy.
+        var written = filter.SendsLess(table.Name) && decided.Origin != filter.Edge ? now?.LastWriteOf(filter.Edge) : null;
+        if (written is { Version: > 0 } receipt) Add(EmptyPatchOf(table.Name, key), receipt);
+        Add(StubOf(table.Name, key), decided);
+    }
+
+    private static LoggedChange EmptyPatchOf(TableName table, RecordKey key) =>
+        new(new Change(table, key, ChangeKind.Patch, EncodedRecord.Empty), IsStub: false);
 
     private void AddRow(TableDefinition table, RecordKey key, Row row, Stamp? upTo = null)
     {
@@ -187,8 +211,7 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
             Add(new LoggedChange(change, IsStub: false, BlobValue.Files(change.Value) is null ? HeldKind.None : HeldKind.WithBlobs), stamp);
 
         // The row was read with its present columns. An empty patch changes nothing, but makes the edge's reads wait for that schema.
-        if (_laterDdl is { } altered && altered > row.Latest)
-            Add(new LoggedChange(new Change(table.Name, key, ChangeKind.Patch, EncodedRecord.Empty), IsStub: false), altered);
+        if (_laterDdl is { } altered && altered > row.Latest) Add(EmptyPatchOf(table.Name, key), altered);
     }
 
     private static Stamp? LaterDdl(DatabaseCatalog catalog, TableDefinition table, Stamp stamp)

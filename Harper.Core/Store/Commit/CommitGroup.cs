@@ -75,7 +75,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     public List<(TableState Table, int Attribute)>? Unindexed { get; set; }
 
     /// <summary>The changes of edges that this group has refused; null: none.</summary>
-    public List<(Edges.RowFilter Filter, CopiedChange Copied)>? Refused { get; set; }
+    public List<Edges.EdgeRefusals.Refusal>? Refused { get; set; }
 
     /// <summary>Rows of a new table that are too many to hold, and are read only while the batch is written. No request of the group sees them.</summary>
     public IEnumerable<PendingRow>? StreamedRows { get; set; }
@@ -85,7 +85,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     public ShapeCache Shapes { get; } = scratch.Shapes;
 
     /// <summary>The version of the next local write: not before the wall clock, and above everything that this database has taken in (rules 8, 11).</summary>
-    public double NextVersion => Math.Max(Now, Math.BitIncrement(Head));
+    public double NextVersion => Math.Max(Math.Max(Now, State.LowestVersion), Math.BitIncrement(Head));
 
     /// <summary>How many bytes the rows of this group take in memory, not counting the bytes that the requests brought.</summary>
     public long Held { get; private set; }
@@ -180,7 +180,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         _undoRows.Add((row, row.Current, row.Changed));
         if (next is not null && row.Table.Renaming is { } renaming) next = renaming.Apply(next);
         if (next is not null && MergedGeneratedColumns.Concerns(row.Table.Definition, next))
-            next = (_generated ??= new(this)).Recompute(row.Table.Definition.Declaration!, next);
+            next = (_generated ??= new(State, Shapes, Now)).Recompute(row.Table.Definition.Declaration!, next);
         // A new row uses the bytes of its request; a merged row has bytes of its own, which count.
         if (next is not null && row.Stored is not null) Hold(next.Value.Values.Length);
         if (next is null) row.Table.Rules.OnRemoved(this, row);

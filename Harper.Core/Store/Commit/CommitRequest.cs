@@ -110,6 +110,9 @@ public abstract record CommitRequest
         /// <summary>The sender has said that nothing waits for the confirmation, so the sync may come with a later group.</summary>
         internal bool IsPatient { get; init; }
 
+        /// <summary>The version after which this node has asked the origin itself for its transactions; null: it comes by another way.</summary>
+        internal double? AskedAfter { get; init; }
+
         /// <summary>The changes that came without their values, and are therefore not in the transaction (rule 9).</summary>
         internal ImmutableArray<Change> Stubs { get; init; } = [];
 
@@ -177,6 +180,9 @@ public abstract record CommitRequest
 
         /// <summary>The filtered tables of which this edge sends nothing to that hub, or of which that hub accepts nothing.</summary>
         public TableFilter Withheld { get; init; } = TableFilter.None;
+
+        /// <summary>In a copy: the version up to which a file repair makes the source's rows unreliable. 0 if there is none.</summary>
+        public double SourceDamagedUpTo { get; init; }
     }
 
     /// <summary>Ends a copy: <c>through</c> and the floor rise to its vector, and its cursor is removed (rule 21).</summary>

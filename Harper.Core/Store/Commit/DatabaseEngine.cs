@@ -84,6 +84,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     {
         var state = new DatabaseState(name, self, store, settings, newGuid);
         DatabaseLoading.Load(state);
+        state.LowestVersion = PeerMarks.FirstSafeVersion(state.Positions, now);
         StrictGuard.OnOpened(state);
         var engine = new DatabaseEngine(state);
         if (DeclaredIndexing.IsBehind(state)) engine.Commit([], now);
@@ -248,7 +249,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     public void Dispose() => _state.Store.Dispose();
 
     /// <summary>Reads the committer's state from the store again, because it may contain parts of a group that was never written.</summary>
-    /// <param name="copy">Where the running copy stands by what was written, if connections go on; null: they begin again too.</param>
+    /// <param name="copy">Where the running copy stands by what was written, if connections go on; null: those whose requests failed begin again.</param>
     /// <param name="isOutOfMemory">The buffers of the failed group must be freed first.</param>
     private void BeginAgain(CopyProgress? copy = null, bool isOutOfMemory = false)
     {
@@ -259,13 +260,12 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
             Commits = _state.Commits, Records = _state.Records, MergedChanges = _state.MergedChanges, PartialSums = _state.PartialSums,
             Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided, DroppedKeys = new(_state.Commits),
             OverwrittenRowsRevision = _state.OverwrittenRowsRevision + 1,
-            HasBorders = _state.HasBorders, Successors = _state.Successors,
+            HasBorders = _state.HasBorders, Successors = _state.Successors, LowestVersion = _state.LowestVersion,
         };
-        if (copy is { } progress)
-        {
-            (state.LastCopied, state.TakenSums) = progress;
-            state.Blobs.GoOnFrom(_state.Blobs);
-        }
+
+        // A copy that had no request in the failed group goes on. Its stored cursor ends before the last copied row, which it would then delete.
+        (state.LastCopied, state.TakenSums) = copy ?? new CopyProgress(_state.LastCopied, _state.TakenSums);
+        if (copy is not null) state.Blobs.GoOnFrom(_state.Blobs);
 
         DatabaseLoading.Load(state);
         state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);

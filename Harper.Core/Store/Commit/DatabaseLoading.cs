@@ -158,6 +158,7 @@ internal static class DatabaseLoading
     {
         using var cursor = state.Store.Cursor(Family.Quarantine);
         var heldBack = state.Positions.HeldBack;
+        var hasDeferredRows = false;
         for (cursor.Seek([]); cursor.Valid; cursor.Next())
         {
             if (HeldBlobCodec.IsPiece(cursor.Key))
@@ -173,10 +174,12 @@ internal static class DatabaseLoading
             if (double.IsPositiveInfinity(releaseAt)) continue;
             var stored = QuarantineCodec.Read(cursor.Value);
             var origin = stored.Entry.Transaction.Stamp.Origin;
+            hasDeferredRows |= stored.Copied;
             if (double.IsNaN(stored.Previous)) state.Positions = state.Positions.WithDeferredCopy(stored.Entry.Transaction.Stamp);
             else if (!heldBack.ContainsKey(origin)) heldBack = heldBack.SetItem(origin, stored.Previous);
         }
 
         state.Positions = state.Positions with { HeldBack = heldBack };
+        if (hasDeferredRows) state.Positions = DeferredRows.OnOpen(state.Positions);
     }
 }

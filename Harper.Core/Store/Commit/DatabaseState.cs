@@ -27,6 +27,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public Func<Guid> NewGuid { get; } = newGuid;
 
+    /// <summary>No new version is below this one.</summary>
+    public double LowestVersion { get; set; }
+
     public OriginTable Origins { get; } = new();
 
     /// <summary>The existing tables.</summary>

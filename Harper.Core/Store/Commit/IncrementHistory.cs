@@ -3,6 +3,8 @@ using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
+using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Core.Commit;
@@ -17,22 +19,39 @@ internal sealed class IncrementHistory(CommitGroup group)
     public static readonly byte[] Prefix = [.. StoreKeys.Table(Receipts.Owner), 0xFF];
 
     private const double PeriodMs = 600_000;
+    private const int RestoreBatchBytes = 4 << 20;
 
     private readonly List<(PendingRow Row, Stamp Stamp, byte[] Totals)> _added = [];
     private readonly ByteBuilder _key = new(64);
 
+    /// <summary>Adds the entries that a damaged store has lost, as far as its log has the increments.</summary>
+    public static void Restore(DatabaseState state, IEnumerable<LoggedTransaction> log)
+    {
+        var (key, stored) = (new ByteBuilder(64), new ByteBuilder(64));
+        using var batch = state.Store.CreateBatch();
+        foreach (var transaction in log)
+        {
+            var stamp = transaction.Stamp;
+            foreach (var change in transaction.Changes.Select(logged => logged.Change))
+            {
+                if (change.Kind != ChangeKind.Patch || TotalsIn(change.Value) is not { } totals) continue;
+                if (state.FindRows(change.Table, stamp.Version) is not { } table) continue;
+                WriteStart(key, PeriodOf(stamp.Version), new RowAddress(table.Id, change.Key), state.Origins.Id(stamp.Origin)).Double(stamp.Version);
+                if (!state.Store.TryGet(Family.Index, key.Written, stored.Clear())) batch.Put(Family.Index, key.Written, totals.Written);
+            }
+
+            if (batch.Bytes < RestoreBatchBytes) continue;
+            state.Store.Write(batch, sync: false);
+            batch.Clear();
+        }
+
+        if (batch.Bytes > 0) state.Store.Write(batch, sync: false);
+    }
+
     /// <summary>Stores the running totals of a patch, if it has any.</summary>
     public void Add(PendingRow row, in EncodedRecord patch, Stamp stamp)
     {
-        ByteBuilder? totals = null;
-        for (var reader = new RecordReader(patch); reader.MoveNext();)
-        {
-            if (RunningTotal.IncrementIn(reader.Value) is not { Total: { PinnedAt: null } total }) continue;
-            var encoded = total.Encode();
-            (totals ??= new ByteBuilder(48)).Text(reader.Name).Number(encoded.Length).Bytes(encoded);
-        }
-
-        if (totals is null) return;
+        if (TotalsIn(patch) is not { } totals) return;
 
         // A copied row may repeat a patch with fewer counters.
         var mayRepeat = stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin);
@@ -88,12 +107,28 @@ internal sealed class IncrementHistory(CommitGroup group)
         foreach (var (row, stamp, totals) in _added) group.Batch.Put(Family.Index, KeyOf(row, stamp), totals);
     }
 
+    private static ByteBuilder? TotalsIn(in EncodedRecord patch)
+    {
+        ByteBuilder? totals = null;
+        for (var reader = new RecordReader(patch); reader.MoveNext();)
+        {
+            if (RunningTotal.IncrementIn(reader.Value) is not { Total: { PinnedAt: null } total }) continue;
+            var encoded = total.Encode();
+            (totals ??= new ByteBuilder(48)).Text(reader.Name).Number(encoded.Length).Bytes(encoded);
+        }
+
+        return totals;
+    }
+
+    private static ByteBuilder WriteStart(ByteBuilder key, uint period, RowAddress row, int origin) =>
+        key.Clear().Bytes(Prefix).UInt32(period).Number(row.Table).Number(row.Key.Length).Bytes(row.Key.Span).Number(origin);
+
     private static uint PeriodOf(double version) => (uint)(version / PeriodMs);
 
     private bool IsAdded(PendingRow row, Stamp stamp) => _added.Exists(added => added.Row == row && added.Stamp == stamp);
 
-    private ByteBuilder StartOf(uint period, PendingRow row, NodeName origin) => _key.Clear().Bytes(Prefix).UInt32(period)
-        .Number(row.Table.Id).Number(row.Key.Length).Bytes(row.Key.Span).Number(group.State.Origins.Id(origin));
+    private ByteBuilder StartOf(uint period, PendingRow row, NodeName origin) =>
+        WriteStart(_key, period, new RowAddress(row.Table.Id, row.Key), group.State.Origins.Id(origin));
 
     private ReadOnlySpan<byte> KeyOf(PendingRow row, Stamp stamp) => StartOf(PeriodOf(stamp.Version), row, stamp.Origin).Double(stamp.Version).Written;
 }

@@ -23,7 +23,8 @@ internal sealed class Receipts(CommitGroup group)
 
     public IncrementHistory Increments => _increments ??= new IncrementHistory(group);
 
-    public static void RemoveAll(IStoreBatch batch) => batch.DeleteRange(Family.Index, Prefix, StoreKeys.After(Prefix));
+    /// <summary>Keeps the history of increments, which holds whether or not a row has them.</summary>
+    public static void RemoveAll(IStoreBatch batch) => batch.DeleteRange(Family.Index, Prefix, IncrementHistory.Prefix);
 
     /// <summary>Removes the receipts of some rows of a table.</summary>
     public static void RemoveOf(CommitGroup group, int table, Predicate<Keys.RecordKey> which)

@@ -82,6 +82,7 @@ internal static class RebuildResolution
             Seen = request.Joins ? old.Seen : [],
             Floor = request.Joins ? old.Floor : old.Through,
             SettledTo = old.SettledTo,
+            WatermarksAfter = old.WatermarksAfter,
             Settled = old.Settled,
             SeededAt = request.Joins ? group.Head : null,
         };

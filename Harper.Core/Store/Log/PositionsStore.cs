@@ -27,7 +27,8 @@ internal static class PositionsStore
         if (before?.SetBackAt != after.SetBackAt) Put(batch, MetaKind.SetBack, key, value, to => to.Double(after.SetBackAt ?? 0));
         if (before?.SeededAt != after.SeededAt) Put(batch, MetaKind.Seeded, key, value, to => to.Double(after.SeededAt ?? 0));
         if (before?.Since != after.Since) Put(batch, MetaKind.Since, key, value, to => to.Double(after.Since ?? 0));
-        if ((before?.SettledTo ?? 0) != after.SettledTo) Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo));
+        if ((before?.SettledTo ?? 0) != after.SettledTo || (before?.WatermarksAfter ?? 0) != after.WatermarksAfter)
+            Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo).Double(after.WatermarksAfter));
         if ((before?.TrimmedTo ?? 0) != after.TrimmedTo) Put(batch, MetaKind.TrimmedTo, key, value, to => to.Double(after.TrimmedTo));
         if (before?.DecodingFloor != after.DecodingFloor)
             Put(batch, MetaKind.DecodingFloor, key, value, to => to.Double(after.DecodingFloor?.Position ?? 0).Double(after.DecodingFloor?.Version ?? 0));
@@ -44,7 +45,7 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.Cursor, before?.Cursors, after.Cursors, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.MessagesTo, before?.MessagesTo, after.MessagesTo, origins, static (to, reach) => to.Double(reach.After).Double(reach.Until));
         WriteEach(batch, MetaKind.RowsOwed, before?.RowsOwed, after.RowsOwed, origins, static (to, position) => to.Double(position));
-        WriteEach(batch, MetaKind.Hub, before?.Hubs, after.Hubs, origins, static (to, hub) => to.Double(hub.Position).Number(hub.NeedsCopy ? 1 : 0));
+        WriteEach(batch, MetaKind.Hub, before?.Hubs, after.Hubs, origins, WriteHub);
         WriteEach(batch, MetaKind.Confirmed, before?.Confirmed, after.Confirmed, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.SeenRuns, before?.SeenRuns, after.SeenRuns, origins, static (to, runs) => to.Bytes(ReplicaRun.Write(runs.AsSpan())));
         WriteEach(batch, MetaKind.PeerIncarnation, before?.PeerIncarnations, after.PeerIncarnations, origins, static (to, guid) => to.Guid(guid));
@@ -60,9 +61,10 @@ internal static class PositionsStore
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
         if (!ReferenceEquals(before?.Missing, after.Missing)) WriteMissing(batch, after.Missing, key, value);
-        if ((before?.LostUpTo ?? 0) == after.LostUpTo) return;
-        if (after.MayHaveLostRows) Put(batch, MetaKind.MayHaveLostRows, key, value, to => to.Double(after.LostUpTo));
-        else batch.Delete(Family.Meta, [(byte)MetaKind.MayHaveLostRows]);
+        var losses = (after.LostUpTo, after.AcceptedLossUpTo, after.AcceptedDamageUpTo);
+        if (losses == (before?.LostUpTo ?? 0, before?.AcceptedLossUpTo ?? 0, before?.AcceptedDamageUpTo ?? 0)) return;
+        if (losses is (0, 0, 0)) batch.Delete(Family.Meta, [(byte)MetaKind.MayHaveLostRows]);
+        else Put(batch, MetaKind.MayHaveLostRows, key, value, to => to.Double(after.LostUpTo).Double(after.AcceptedLossUpTo).Double(after.AcceptedDamageUpTo));
     }
 
     /// <summary>Whether the head was last written by an earlier version.</summary>
@@ -84,7 +86,7 @@ internal static class PositionsStore
             MetaKind.SetBack => positions with { SetBackAt = parser.Double() is > 0 and var setBack ? setBack : null },
             MetaKind.Seeded => positions with { SeededAt = parser.Double() is > 0 and var seeded ? seeded : null },
             MetaKind.Since => positions with { Since = parser.Double() is > 0 and var since ? since : null },
-            MetaKind.SettledTo => positions with { SettledTo = parser.Double() },
+            MetaKind.SettledTo => ReadSettledTo(positions, ref parser),
             MetaKind.TrimmedTo => positions with { TrimmedTo = parser.Double() },
             MetaKind.DecodingFloor => positions with { DecodingFloor = new(parser.Double(), parser.Double()) },
             MetaKind.Settled => positions with { Settled = positions.Settled.SetItem(origins.Name(origin), new(parser.Double(), parser.Double(), parser.Double())) },
@@ -97,7 +99,7 @@ internal static class PositionsStore
             MetaKind.MessagesTo =>
                 positions with { MessagesTo = positions.MessagesTo.SetItem(origins.Name(origin), (parser.Double(), parser.Double())) },
             MetaKind.RowsOwed => positions with { RowsOwed = positions.RowsOwed.SetItem(origins.Name(origin), parser.Double()) },
-            MetaKind.Hub => positions with { Hubs = positions.Hubs.SetItem(origins.Name(origin), new(parser.Double(), parser.Number() != 0)) },
+            MetaKind.Hub => positions with { Hubs = positions.Hubs.SetItem(origins.Name(origin), ReadHub(ref parser)) },
             MetaKind.Confirmed => positions with { Confirmed = positions.Confirmed.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Run => positions with { Run = ReplicaRun.Read(value) },
             MetaKind.EarlierRuns => positions with { EarlierRuns = ReplicaRun.ReadAll(value) },
@@ -113,11 +115,23 @@ internal static class PositionsStore
             MetaKind.LeftOut => positions with { LeftOut = positions.LeftOut.SetItem(origins.Name(origin), ReadNames(ref parser)) },
             MetaKind.ReceiptsFrom => positions with { ReceiptsFrom = ReadVector(ref parser) },
             MetaKind.MissingRows => positions with { Missing = ReadMissing(ref parser) },
-            MetaKind.MayHaveLostRows => positions with { LostUpTo = parser.Double() },
+            MetaKind.MayHaveLostRows => positions with
+            {
+                LostUpTo = parser.Double(),
+                AcceptedLossUpTo = parser.Left > 0 ? parser.Double() : 0,
+                AcceptedDamageUpTo = parser.Left > 0 ? parser.Double() : 0,
+            },
             MetaKind.Copy => positions with { Copy = ReadCopy(ref parser) },
             MetaKind.Rest => positions with { Rest = new CopyRest(new NodeName(parser.Name()), parser.Double(), ReadVector(ref parser)) },
             _ => positions,
         };
+    }
+
+    /// <summary>An earlier release stores only the first version, and has folded without watermarks up to it.</summary>
+    private static ReplicationPositions ReadSettledTo(ReplicationPositions positions, ref ByteParser parser)
+    {
+        var settledTo = parser.Double();
+        return positions with { SettledTo = settledTo, WatermarksAfter = parser.Left > 0 ? parser.Double() : settledTo };
     }
 
     /// <summary>Every commit calls this for each type of entry. The rest stands apart, so that it is compiled anew only for types that change.</summary>
@@ -181,6 +195,15 @@ internal static class PositionsStore
         value.Byte((byte)copy.SourceLacks);
         MetaKeys.Put(batch, key.Written, value);
     }
+
+    private static void WriteHub(ByteBuilder to, HubProgress hub)
+    {
+        to.Double(hub.Position).Number(hub.NeedsCopy ? 1 : 0);
+        if (hub.CheckedLossUpTo > 0) to.Double(hub.CheckedLossUpTo);
+    }
+
+    private static HubProgress ReadHub(ref ByteParser parser) =>
+        new(parser.Double(), parser.Number() != 0) { CheckedLossUpTo = parser.Left > 0 ? parser.Double() : 0 };
 
     private static GivenCopy ReadGivenCopy(ref ByteParser parser) =>
         new(parser.Double(), parser.Double(), (int)parser.Number(), parser.Double() is > 0 and var open ? open : null, parser.Double(), parser.Number() != 0);

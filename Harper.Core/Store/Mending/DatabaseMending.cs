@@ -21,30 +21,31 @@ public static class DatabaseMending
 
     internal static MendingReport Mend(
         IOrderedStore store, DatabaseName name, NodeName self, Func<Guid> newGuid, IReadOnlyCollection<StoreDamage> damage, IReadOnlyCollection<byte[]> doubtful,
-        IReadOnlyCollection<LostStretch> lost)
+        IReadOnlyCollection<LostStretch> lost, Constraints.IExpressionDialect? dialect = null)
     {
         DefinitionCopies.Restore(store);
-        var state = new DatabaseState(name, self, store, EngineSettings.Default, newGuid);
+        var state = new DatabaseState(name, self, store, EngineSettings.Default with { Dialect = dialect }, newGuid);
         DatabaseLoading.Load(state);
         var gone = new HashSet<RowAddress>(RowsFromLog.Restore(state, lost));
         foreach (var key in doubtful.Where(key => key.Length > StoreKeys.TablePrefix)) gone.Add(AddressOf(key));
-        var (nameless, blobs) = (0L, new BlobMending());
+        var (nameless, newest, blobs) = (0L, 0d, new BlobMending());
         var tables = ImmutableArray.CreateBuilder<MendedTable>();
         foreach (var table in state.ById.Values.OrderBy(table => table.Id))
         {
             var before = table.Rows;
-            Build(state, table, gone, blobs);
+            newest = Math.Max(newest, Build(state, table, gone, blobs));
             if (table.IsDropped) continue;
             tables.Add(new MendedTable(table.Name, table.Rows, Math.Max(0, before - table.Rows), [.. gone.Where(row => row.Table == table.Id).Select(row => Text(row.Key)).Order(StringComparer.Ordinal)]));
         }
 
         nameless += DropNameless(state);
         blobs.Write(state);
+        if (state.Format >= MetaKeys.CounterFormat) IncrementHistory.Restore(state, ReadableLog.Transactions(state));
         var mayLack = damage.Any(each => each.MayLose) || HidesLoss(lost);
         var report = new MendingReport(name, [.. damage], tables.DrainToImmutable()) { Nameless = nameless, MayLack = mayLack };
         report = report with { NeedsRows = !name.IsSystem && (!report.LosesNothing || lost.Any(stretch => stretch.Family == Family.Rows)) };
         var mayLackPositions = damage.Any(each => each.MayLose) || lost.Any(stretch => stretch.Family == Family.Meta);
-        Finish(state, report.NeedsRows, mayLackPositions);
+        Finish(state, report.NeedsRows, mayLackPositions, newest);
         return report;
     }
 
@@ -59,7 +60,8 @@ public static class DatabaseMending
         new((int)System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(key), new RecordKey(key[StoreKeys.TablePrefix..].ToArray()));
 
     /// <summary>Builds the indexes of a table and counts its rows. Deletes rows that cannot be read.</summary>
-    private static void Build(DatabaseState state, TableState table, HashSet<RowAddress> gone, BlobMending blobs)
+    /// <returns>The newest version of its rows.</returns>
+    private static double Build(DatabaseState state, TableState table, HashSet<RowAddress> gone, BlobMending blobs)
     {
         var prefix = StoreKeys.Table(table.Id);
         using var batch = state.Store.CreateBatch();
@@ -68,7 +70,7 @@ public static class DatabaseMending
         var index = new IndexWriting();
         table.Rows = 0;
         using var cursor = state.Store.Cursor(Family.Rows);
-        var indexed = 0L;
+        var (indexed, newest) = (0L, 0d);
         for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             var key = new RecordKey(cursor.Key[StoreKeys.TablePrefix..].ToArray());
@@ -80,6 +82,7 @@ public static class DatabaseMending
             }
 
             if (row.IsListed) table.Rows++;
+            newest = Math.Max(newest, row.Latest.Version);
             blobs.Count(table.Id, row.Value);
             var pending = new PendingRow().Become(table, key, null);
             pending.Current = row;
@@ -95,6 +98,7 @@ public static class DatabaseMending
         table.KeyMarks.Write(value);
         MetaKeys.Put(batch, count.Written, value);
         Write(state, batch, index);
+        return newest;
     }
 
     private static void Write(DatabaseState state, IStoreBatch batch, IndexWriting index)
@@ -129,9 +133,11 @@ public static class DatabaseMending
         return dropped;
     }
 
-    private static void Finish(DatabaseState state, bool needsRows, bool mayLackPositions)
+    private static void Finish(DatabaseState state, bool needsRows, bool mayLackPositions, double newest)
     {
-        var after = SetBack.AfterDamage(state.Positions, state.Self, state.NewGuid());
+        // The clock tells which rows are older than the repair, and damaged metadata may have lost it.
+        var head = mayLackPositions ? Math.Max(state.Positions.Head, newest) : state.Positions.Head;
+        var after = SetBack.AfterDamage(state.Positions with { Head = head }, state.Self, state.NewGuid());
         if (!mayLackPositions) after = SetBack.WithEdgeFilters(after, state.Positions, state.Self);
         var hasPeers = !state.Positions.PeerIncarnations.IsEmpty || !state.Positions.Cursors.IsEmpty;
         if (needsRows && hasPeers) after = ReplicaTransitions.Mark(after, MissingCause.Repair);

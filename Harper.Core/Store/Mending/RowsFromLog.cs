@@ -4,25 +4,23 @@ using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
-using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
+using Harper.Core.Values;
 
 namespace Harper.Core.Mending;
 
 /// <summary>Restores rows from unreadable parts of the store, by applying again the changes that the log still has.</summary>
 internal static class RowsFromLog
 {
-    private const int StretchBytes = 4 << 20;
-
     /// <returns>Rows that stay lost: the log has patches of them, but not the put or delete that these build on.</returns>
     public static IEnumerable<RowAddress> Restore(DatabaseState state, IReadOnlyCollection<LostStretch> lost)
     {
         var stretches = lost.Where(stretch => stretch.Family == Family.Rows).ToList();
         if (stretches.Count == 0) return [];
         var rows = new Dictionary<RowAddress, Row>();
-        var (lastGiven, moved) = (new Dictionary<RowAddress, double>(), new HashSet<RowAddress>());
+        var lastGiven = new Dictionary<RowAddress, double>();
         var key = new ByteBuilder(64);
-        foreach (var transaction in Transactions(state))
+        foreach (var transaction in ReadableLog.Transactions(state))
         {
             foreach (var logged in transaction.Changes)
             {
@@ -30,23 +28,23 @@ internal static class RowsFromLog
                 StoreKeys.Row(key.Clear(), table.Id, logged.Change.Key.Span);
                 if (!stretches.Any(stretch => stretch.Holds(key.Written))) continue;
                 var address = new RowAddress(table.Id, logged.Change.Key);
-                rows[address] = RowMerge.Apply(rows.GetValueOrDefault(address), logged.Change, transaction.Stamp, table.Expiry).Row;
-                if (logged.Note is not { } note || !note.Kind.HasFlag(RowNoteKind.Given)) continue;
-                lastGiven[address] = transaction.Stamp.Version;
-                if (!note.Before.IsEmpty && !note.Before.SequenceEqual(note.After)) moved.Add(address);
+                rows[address] = RowMerge.Apply(rows.GetValueOrDefault(address), table.Present(logged.Change), transaction.Stamp, table.Expiry).Row;
+                if (transaction.Stamp.Origin != state.Self || !GivenMarks.IsGiven(transaction, logged)) continue;
+                lastGiven[address] = Math.Max(lastGiven.GetValueOrDefault(address), transaction.Stamp.Version);
             }
         }
 
         using var batch = state.Store.CreateBatch();
-        foreach (var (address, row) in rows.Where(row => row.Value.Base != default))
+        var generated = new MergedGeneratedColumns(state, new ShapeCache(), state.Positions.Head);
+        foreach (var (address, merged) in rows.Where(row => row.Value.Base != default))
         {
-            var value = new ByteBuilder();
+            var definition = state.ById[address.Table].Definition;
+            var isGenerated = state.Settings.Dialect is not null && MergedGeneratedColumns.Concerns(definition, merged);
+            var (row, value) = (isGenerated ? generated.Recompute(definition.Declaration!, merged) : merged, new ByteBuilder());
             StoreKeys.Row(key.Clear(), address.Table, address.Key.Span);
             RowCodec.Write(row, value, state.ById[address.Table].Shapes);
             batch.Put(Family.Rows, key.Written, value.Written);
-
-            // With a mark, the edge's copy would send a row that it has moved out of its filter, although the hubs may have deleted that row since.
-            if (row.HasValues && !moved.Contains(address)) RestoreGivenMark(state, batch, address, lastGiven.GetValueOrDefault(address));
+            if (row.HasValues) RestoreGivenMark(state, batch, address, lastGiven.GetValueOrDefault(address));
         }
 
         // Merging the log's changes can give a row a shape that no stored row has had.
@@ -64,46 +62,5 @@ internal static class RowsFromLog
     {
         if (version == 0 || version <= GivenMarks.Of(state.Store, address.Table, address.Key)) return;
         GivenMarks.Put(batch, address.Table, address.Key, version);
-    }
-
-    /// <summary>The readable transactions of the log.</summary>
-    private static IEnumerable<LoggedTransaction> Transactions(DatabaseState state)
-    {
-        var log = new LogScan(state);
-        var (after, bytes) = (0d, StretchBytes);
-        while (true)
-        {
-            LogStretch stretch;
-            try
-            {
-                stretch = log.Read(after, double.MaxValue, bytes);
-            }
-            catch (Exception unreadable) when (unreadable is StoreException or InvalidDataException)
-            {
-                // Reads entry by entry up to the unreadable one, and then skips that one.
-                if (bytes == 1)
-                {
-                    after = FirstAfter(state, after);
-                    bytes = StretchBytes;
-                }
-                else bytes = 1;
-                continue;
-            }
-
-            if (stretch.ReadThrough <= after) yield break;
-            foreach (var transaction in stretch.Transactions) yield return transaction;
-            after = stretch.ReadThrough;
-        }
-    }
-
-    private static double FirstAfter(DatabaseState state, double after)
-    {
-        using var cursor = state.Store.Cursor(Family.Log);
-        var start = new ByteBuilder(8).Double(Math.BitIncrement(after));
-        for (cursor.Seek(start.Written); cursor.Valid && !StoreKeys.IsFirstPart(cursor.Key); cursor.Next())
-        {
-        }
-
-        return cursor.Valid ? StoreKeys.PositionOf(cursor.Key) : double.MaxValue;
     }
 }

@@ -23,7 +23,14 @@ public sealed class StoreMending
     public MendingReport Report { get; }
 
     /// <param name="look">Called with the mended store while it is open.</param>
-    public static StoreMending Run(IStoreFactory stores, string folder, DatabaseName name, NodeName self, Func<Guid> newGuid, Action<IOrderedStore>? look = null)
+    public static StoreMending Run(
+        IStoreFactory stores, string folder, DatabaseName name, NodeName self, Func<Guid> newGuid, Action<IOrderedStore>? look = null) =>
+        Run(stores, folder, name, self, newGuid, look, dialect: null);
+
+    /// <param name="dialect">Computes the generated columns of the rows that are restored from the log.</param>
+    internal static StoreMending Run(
+        IStoreFactory stores, string folder, DatabaseName name, NodeName self, Func<Guid> newGuid, Action<IOrderedStore>? look,
+        Constraints.IExpressionDialect? dialect)
     {
         foreach (var left in (string[])[Pending, Remains]) stores.Remove(folder + left);
         MendingReport report;
@@ -44,7 +51,7 @@ public sealed class StoreMending
 
         MendingReport Mend(IOrderedStore store, List<LostStretch> lost)
         {
-            var mended = DatabaseMending.Mend(store, name, self, newGuid, remains.Damage, remains.DoubtfulRows, lost);
+            var mended = DatabaseMending.Mend(store, name, self, newGuid, remains.Damage, remains.DoubtfulRows, lost, dialect);
             look?.Invoke(store);
             return mended;
         }

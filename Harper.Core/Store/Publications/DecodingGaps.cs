@@ -1,4 +1,5 @@
 using Harper.Core.Agreement;
+using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
@@ -57,7 +58,9 @@ internal static class DecodingGaps
         var applied = AgreedOrigin.LatestIn(group.Positions.Through);
         foreach (var (row, before) in group.Replacements)
         {
-            var table = row.Table.Definition.Declaration;
+            // The rows of a stage become published rows without being logged again.
+            var isCopiedStage = !skipsLogged && HiddenTables.IsStage(row.Table.Name.Value) && !HiddenTables.HoldsIntents(row.Table.Name);
+            var table = isCopiedStage ? group.State.Schema.Table(HiddenTables.TargetOf(row.Table.Name).Value) : row.Table.Definition.Declaration;
             if (!row.Table.IsSchema && !group.State.Schema.Publishes(table)) continue;
             if (row.Table.IsDropped || (skipsLogged && (row.Table.IsSchema || group.IsInLastTransaction(row)))) continue;
             if (RowImageCapture.AreEqual(ValuesOf(before), ValuesOf(row.Current))) continue;

@@ -79,14 +79,16 @@ internal sealed record ReplicationSlot(string Name, Guid Id, double Confirmed)
     public string? FindGap(IDatabaseEngine engine)
     {
         // The log is read first, because it may be trimmed in between.
-        var found = WithLastEntry(engine).LastEntry;
+        var found = LastEntryIn(engine);
         var positions = engine.Positions;
-        var isLost = found != LastEntry && Math.BitDecrement(LastEntry) > positions.DecodingFloor?.Position;
+        var isMissing = found < LastEntry && positions.TrimmedTo < LastEntry && Math.BitDecrement(LastEntry) > positions.DecodingFloor?.Position;
+        var isLost = isMissing || found > LastEntry;
         return FindGap(positions, Confirmed) ?? (isLost ? "this node has lost changes that it had already sent" : null);
     }
 
+    /// <summary>If the log is trimmed up to the confirmed position, the end of the trimmed part stands for its last entry.</summary>
     public ReplicationSlot WithLastEntry(IDatabaseEngine engine) => Node is null ? this
-        : this with { LastEntry = engine.ReadLogBackwards(Math.BitIncrement(Confirmed), 1).Transactions.FirstOrDefault()?.Position ?? 0 };
+        : this with { LastEntry = LastEntryIn(engine) is > 0 and var found ? found : Math.Min(engine.Positions.TrimmedTo, Confirmed) };
 
     /// <summary>The write fails if another session has changed the slot since it was read.</summary>
     public LocalWrite ToWrite(WriteMode mode = WriteMode.Put)
@@ -99,6 +101,9 @@ internal sealed record ReplicationSlot(string Name, Guid Id, double Confirmed)
     }
 
     public static bool IsKey(string id) => id.StartsWith(KeyPrefix, StringComparison.Ordinal);
+
+    private double LastEntryIn(IDatabaseEngine engine) =>
+        Node is null ? 0 : engine.ReadLogBackwards(Math.BitIncrement(Confirmed), 1).Transactions.FirstOrDefault()?.Position ?? 0;
 
     private static RecordKey KeyOf(string name) => KeyCodec.FromText(KeyPrefix + name);
 

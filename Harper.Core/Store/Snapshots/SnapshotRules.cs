@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -33,6 +34,10 @@ internal static class SnapshotRules
         if (positions.Through.Keys.Any(origin => origin != self && !AgreedOrigin.Is(origin))) return "the database has writes of other nodes";
         return CommonObstacle(positions, catalog, self);
     }
+
+    /// <summary>Whether this node has replaced a table with its staging table in a commit that a source lacks.</summary>
+    public static bool LacksSwap(ImmutableDictionary<NodeName, double> vector, DatabaseCatalog catalog) =>
+        catalog.Schema.Tables.Any(table => table.Life.SwappedAt > AgreedOrigin.LatestIn(vector));
 
     /// <summary>What a snapshot depends on, other than the log. A stored snapshot is sent only while this is unchanged.</summary>
     public static string TermsOf(ReplicationPositions positions, DatabaseCatalog catalog, TableFilter filter)

@@ -23,6 +23,14 @@ internal static class CopyRemainders
         return Including(new CopyRest(interrupted.Source, head, partial), Unreached(positions.Rest, positions, self));
     }
 
+    /// <summary>What the receiver of a copy must apply. A source that is itself in a copy may have sent Raft commits beyond its vector.</summary>
+    public static ImmutableDictionary<NodeName, double> OfSource(ReplicationPositions positions, NodeName self)
+    {
+        var awaited = (OnCopyStart(positions, self)?.Vector ?? [])
+            .Where(origin => AgreedOrigin.Is(origin.Key) && origin.Value > AgreedOrigin.LatestIn(positions.Through));
+        return positions.Through.SetItems(awaited);
+    }
+
     /// <param name="positions">With the vector of the copy that has ended.</param>
     /// <param name="reported">What the source had when it sent the last row.</param>
     public static CopyRest? OnCopyEnd(ReplicationPositions positions, NodeName self, NodeName source, CopyRest? reported)

@@ -107,7 +107,8 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
 
     private bool LacksCommits(ReplicaUse use, TableDefinition? table) => use switch
     {
-        ReplicaUse.Read => table is { IsAgreed: true } && HasRowsAheadOfRaft(),
+        ReplicaUse.Read => table is { IsAgreed: true } ? HasRowsAheadOfRaft() : IsRewrittenAheadOfRaft(table),
+        ReplicaUse.TrustAbsence => table is { IsAgreed: false } && IsRewrittenAheadOfRaft(table),
         ReplicaUse.ReadCurrent => HasRowsAheadOfRaft() || CopiesSkippedCommits(),
         ReplicaUse.Lead => Positions.IsFirstCopyRunning,
 
@@ -118,6 +119,9 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
 
     /// <summary>A copy that brings nothing new leaves the rows at one commit, so an established voter keeps serving while it merges.</summary>
     private bool HasRowsAheadOfRaft() => AgreedOrigin.LatestIn(Positions.Seen) > AgreedOrigin.LatestIn(Positions.Through);
+
+    /// <summary>A copy brings all declarations first, so a rewritten table is empty until the rest of the copy, or the log, has brought its new rows.</summary>
+    private bool IsRewrittenAheadOfRaft(TableDefinition? table) => table?.Declaration?.Life.SwappedAt > AgreedOrigin.LatestIn(Positions.Through);
 
     /// <summary>The vector of a node with a filter has passed over commits that the running copy may still bring.</summary>
     private bool CopiesSkippedCommits()

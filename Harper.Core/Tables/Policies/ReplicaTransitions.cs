@@ -72,14 +72,22 @@ internal static class ReplicaTransitions
         if (copy.SourceLacks == MissingCause.Repair) missing = missing with { Cause = MissingCause.Repair };
 
         // A newcomer that has not heard of any rows yet takes itself for complete.
-        var hadRows = missing.Cause == MissingCause.Repair || (missing.Cause == MissingCause.Restore && !positions.Through.IsEmpty);
+        var hadRows = missing.Cause == MissingCause.Repair
+            ? !WasEmptyAtRepair(positions)
+            : missing.Cause == MissingCause.Restore && !positions.Through.IsEmpty;
         var isFromNewcomer = !isFromHarper && copy.Vector.IsEmpty && hadRows;
         if (isFromEdge || isFromNewcomer || copy.SourceLacks != MissingCause.None) return positions with { Missing = missing };
 
+        // The source counts as complete, but what it has lost is now missing here too.
+        healed = healed with { AcceptedLossUpTo = Math.Max(healed.AcceptedLossUpTo, copy.Purges?.AnyLossUpTo ?? 0) };
         var replicated = TableFilter.Only(tables.Where(table => table.Replicate != false).Select(table => table.Name));
         var left = missing.Cause == MissingCause.Join ? TableFilter.None : missing.Tables.And(replicated).Without(copy.Filter);
         return left.IsNone ? WithAllRows(healed) : healed with { Missing = missing with { Tables = left } };
     }
+
+    /// <summary>Whether the replica had no write before its repair, and has heard of none since. A peer without rows is then as complete as any.</summary>
+    public static bool WasEmptyAtRepair(ReplicationPositions positions) =>
+        positions is { Missing: { Cause: MissingCause.Repair, Since: 0 }, SetBackAt: null or 0, Through.IsEmpty: true, Seen.IsEmpty: true };
 
     /// <summary>The replica needs no further copy, but still lacks the tables of the copied rows that wait for its clock (rule 8).</summary>
     public static ReplicationPositions OnRowsDeferred(ReplicationPositions positions, MissingRows lacked, IEnumerable<TableName> deferred)
@@ -117,9 +125,13 @@ internal static class ReplicaTransitions
         var lacksRows = positions is { Missing.Cause: MissingCause.Repair } or { Missing.Cause: MissingCause.Join, Copy: not null };
         var lostUpTo = lacksRows ? Math.Max(positions.LostUpTo, Math.Max(positions.Head, now)) : positions.LostUpTo;
 
+        if (isByOperator) positions = positions with { AcceptedDamageUpTo = Math.Max(positions.AcceptedDamageUpTo, positions.DamagedUpTo) };
+
         // After an operator's decision a peer may still return, and its copy must remove what was deleted meanwhile.
         if (!isByOperator && positions.Missing is { Merged.IsEmpty: false }) positions = SetBack.Healed(positions);
-        return positions with { Missing = null, LostUpTo = isByOperator ? 0 : lostUpTo };
+        return isByOperator
+            ? positions with { Missing = null, LostUpTo = 0, AcceptedLossUpTo = Math.Max(positions.AcceptedLossUpTo, lostUpTo) }
+            : positions with { Missing = null, LostUpTo = lostUpTo };
     }
 
     /// <summary>The rows that were created during the copy may still be in the source's log.</summary>

@@ -11,6 +11,9 @@ namespace Harper.Core.Positions;
 /// <param name="Covers">See <see cref="CopyCursor.Covers"/>.</param>
 internal sealed record EdgeVector(ImmutableDictionary<NodeName, double> Versions, ImmutableDictionary<NodeName, TableFilter> Covers)
 {
+    /// <summary>The edge's own floor. Log entries below it are older than a repair, which has forgotten whether they were settled.</summary>
+    public double OwnFloor { get; init; }
+
     public double VersionOf(NodeName origin, TableName table) =>
         Covers.GetValueOrDefault(origin, TableFilter.All).Allows(table) ? Versions.GetValueOrDefault(origin) : 0;
 }

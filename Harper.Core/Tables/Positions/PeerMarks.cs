@@ -19,6 +19,13 @@ public static class PeerMarks
     public static double Known(ReplicationPositions positions, NodeName self) =>
         Math.Max(positions.Through.GetValueOrDefault(self), positions.Floor.GetValueOrDefault(self));
 
+    /// <summary>
+    /// The lowest version for writes after a start. While the clock is behind the log, versions follow each other without gaps, so new writes would
+    /// repeat those of lost ones, and peers would drop them as duplicates. The distance varies with the time, because a disk can be rolled back twice.
+    /// </summary>
+    internal static double FirstSafeVersion(ReplicationPositions positions, double now) =>
+        positions.Head > now + 1 ? positions.Head + 1 + (now % 997 / 100) : 0;
+
     /// <summary>Whether a position that a peer has of this log belongs to a lost end of it, of which this node has not heard yet.</summary>
     internal static bool IsOfLostLog(ReplicationPositions positions, NodeName self, double position) => position > positions.Head
         || (positions.Skipped is var (after, before) && position > after && position < before && position > positions.Floor.GetValueOrDefault(self));

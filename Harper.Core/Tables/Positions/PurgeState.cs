@@ -21,8 +21,13 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// <summary>When the source re-created each table that other nodes may not have dropped. It lacks older rows that nobody has deleted.</summary>
     public ImmutableDictionary<TableName, double> RecreatedAt { get; init; } = [];
 
-    /// <inheritdoc cref="ReplicationPositions.LostUpTo"/>
+    /// <inheritdoc cref="ReplicationPositions.DamagedUpTo"/>
     public double LostUpTo { get; init; }
+
+    /// <inheritdoc cref="ReplicationPositions.AcceptedLossUpTo"/>
+    public double AcceptedLossUpTo { get; init; }
+
+    public double AnyLossUpTo => Math.Max(LostUpTo, AcceptedLossUpTo);
 
     public static PurgeState Of(ReplicationPositions positions, DatabaseCatalog catalog, NodeName self, NodeName peer)
     {
@@ -34,7 +39,8 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
         return new(positions.Settled.ToImmutableDictionary(origin => origin.Key, origin => origin.Value.Through), complete, stages)
         {
             RecreatedAt = recreated.ToImmutableDictionary(table => table.Name, table => table.Began),
-            LostUpTo = positions.LostUpTo,
+            LostUpTo = positions.DamagedUpTo,
+            AcceptedLossUpTo = positions.AcceptedLossUpTo,
             IsAcknowledged = HasAcknowledged(positions, peer),
             IsStale = positions.SetBackAt is not null || PeerMarks.MissesOwn(positions, self),
         };
@@ -58,15 +64,36 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
         return positions;
     }
 
+    /// <summary>
+    /// Records that an abandoned copy has brought rows from before the purges of the next one, as a complete copy would have. Its source may have been
+    /// rolled back, so the next copy must remove those that were deleted.
+    /// </summary>
+    public static ReplicationPositions AfterAbandonedCopy(ReplicationPositions positions, CopyCursor next, double head)
+    {
+        if (positions.Copy is not { Table: not null } abandoned || abandoned.SourceIncarnation == next.SourceIncarnation) return positions;
+        if (next is not { IsPartial: false, Purges: { IsAcknowledged: false } purges }) return positions;
+        foreach (var (origin, purgedTo) in purges.PurgedTo)
+        {
+            var copiedTo = Math.Min(positions.Seen.GetValueOrDefault(origin), purgedTo);
+            if (copiedTo <= Math.Max(positions.Through.GetValueOrDefault(origin), positions.Floor.GetValueOrDefault(origin))) continue;
+            positions = positions with { Floor = positions.Floor.SetItem(origin, copiedTo), CopiedAt = positions.CopiedAt.SetItem(origin, head) };
+        }
+
+        return positions;
+    }
+
     /// <summary>Whether a peer's vector lacks deletes that the peer had acknowledged, and whose tombstones are purged here.</summary>
     public static bool IsRolledBack(ReplicationPositions positions, NodeName peer, ImmutableDictionary<NodeName, double> vector) =>
-        HasAcknowledged(positions, peer)
-        && positions.Settled.Any(origin => IsBehind(positions, vector, origin.Key, origin.Value.Through));
+        HasAcknowledged(positions, peer) && LacksPurged(positions, vector);
+
+    /// <summary>Whether a vector may lack deletes whose tombstones are purged here.</summary>
+    public static bool LacksPurged(ReplicationPositions positions, ImmutableDictionary<NodeName, double> vector) =>
+        positions.Settled.Any(origin => IsBehind(positions, vector, origin.Key, origin.Value.Through));
 
     /// <summary>For each origin, the version up to which the receiver's rows may have missed a purged delete.</summary>
     public IEnumerable<KeyValuePair<NodeName, double>> MissedBy(ReplicationPositions receiver, NodeName source, Guid incarnation)
     {
-        if (HasRecoveredSinceCopy(receiver, source, incarnation) || ShowsRollbackOf(receiver, source)) return PurgedTo;
+        if (FollowsStaleCopy(receiver, source, incarnation) || ShowsRollbackOf(receiver, source)) return PurgedTo;
 
         // A new voter has acknowledged nothing, but may have rows from old Raft entries.
         return AheadOf(receiver).Where(origin => AgreedOrigin.Is(origin.Key) && receiver.Through.ContainsKey(origin.Key));
@@ -93,12 +120,21 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     private IEnumerable<KeyValuePair<NodeName, double>> AheadOf(ReplicationPositions receiver) =>
         PurgedTo.Where(origin => IsBehind(receiver, receiver.Through, origin.Key, origin.Value));
 
-    /// <summary>A copy from a source that had lost its own writes has raised the receiver's vector past the deletes among them.</summary>
-    private bool HasRecoveredSinceCopy(ReplicationPositions receiver, NodeName source, Guid incarnation)
+    /// <summary>
+    /// A copy from a node that had lost its own writes has raised the receiver's vector past the deletes among them. Either that node has recovered
+    /// since, or the receiver is a new member, which takes over this source's purges and must therefore apply them now.
+    /// </summary>
+    private bool FollowsStaleCopy(ReplicationPositions receiver, NodeName source, Guid incarnation)
     {
-        var hasRecovered = !IsStale && receiver.PeerIncarnations.GetValueOrDefault(source, incarnation) != incarnation;
-        var copiedTo = receiver.CopiedAt.ContainsKey(source) ? receiver.Floor.GetValueOrDefault(source) : 0;
-        return hasRecovered && Math.Min(copiedTo, PurgedTo.GetValueOrDefault(source)) > receiver.Settled.GetValueOrDefault(source).Through;
+        if (IsStale) return false;
+        var hasRecovered = receiver.PeerIncarnations.GetValueOrDefault(source, incarnation) != incarnation;
+        return (hasRecovered && WasCopiedPastPurges(source)) || (!IsAcknowledged && PurgedTo.Keys.Any(WasCopiedPastPurges));
+
+        bool WasCopiedPastPurges(NodeName origin)
+        {
+            var copiedTo = receiver.CopiedAt.ContainsKey(origin) ? receiver.Floor.GetValueOrDefault(origin) : 0;
+            return Math.Min(copiedTo, PurgedTo.GetValueOrDefault(origin)) > receiver.Settled.GetValueOrDefault(origin).Through;
+        }
     }
 
     private static bool HasAcknowledged(ReplicationPositions positions, NodeName peer) =>

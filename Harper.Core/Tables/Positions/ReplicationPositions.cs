@@ -124,11 +124,12 @@ public sealed record ReplicationPositions
     public ImmutableDictionary<NodeName, double> HeldBack { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
     /// <summary>What a copy of the rows brings: <see cref="Through"/>, less what waits in quarantine. COPY_START carries it (rule 21).</summary>
-    public ImmutableDictionary<NodeName, double> CopyVector => HeldBack.IsEmpty ? Through : Through.SetItems(HeldBack);
+    public ImmutableDictionary<NodeName, double> CopyVector =>
+        HeldBack.IsEmpty ? Through : Through.SetItems(HeldBack.Where(held => held.Value < Through.GetValueOrDefault(held.Key)));
 
     /// <summary>
-    /// Origin → the version of its oldest copied change that waits in the quarantine for its time, or of its oldest stub that a deferred change may have
-    /// superseded. It is rebuilt at each start, without the stubs.
+    /// Origin → the lowest version that reads may not show. Either that change waits in the quarantine without a known predecessor, or a deferred change may
+    /// have superseded it before a copy or a stub passed over it. It is rebuilt at each start, without the stubs.
     /// </summary>
     internal ImmutableDictionary<NodeName, double> DeferredCopies { get; init; } = [];
 
@@ -160,6 +161,9 @@ public sealed record ReplicationPositions
 
     /// <summary>The highest version that was settled. Rows may have forgotten the changes up to it.</summary>
     internal double SettledTo { get; init; }
+
+    /// <summary>Up to this version, this node may have folded increments without watermarks: in an earlier release, or beside a Harper node.</summary>
+    internal double WatermarksAfter { get; init; }
 
     /// <summary>Origin → which of those changes were here (rule 33).</summary>
     internal ImmutableDictionary<NodeName, SettledOrigin> Settled { get; init; } = ImmutableDictionary<NodeName, SettledOrigin>.Empty;
@@ -285,7 +289,7 @@ public sealed record ReplicationPositions
     /// <summary>The database's clock when it was set back (<see cref="SetBack"/>). Null when it was not, or when a copy from a peer has ended since.</summary>
     public double? SetBackAt { get; init; }
 
-    /// <summary>While the database is set back: peer → the newest write of this node that it has. Not stored, because each handshake repeats it.</summary>
+    /// <summary>While lost writes are recovered: peer → the newest write of this node that it has. Not stored, because each handshake repeats it.</summary>
     internal ImmutableDictionary<NodeName, double> OwnWritesAt { get; init; } = [];
 
     /// <summary>
@@ -302,6 +306,28 @@ public sealed record ReplicationPositions
 
     /// <summary>No row that such a repair has lost is newer than this version, so a newer row that is absent was deleted.</summary>
     internal double LostUpTo { get; init; }
+
+    /// <summary>
+    /// Like <see cref="LostUpTo"/>, for a loss that an operator has accepted, or that the source of this replica had. It raises no alarm, and matters only
+    /// to edges, which may still have the rows (rule 50).
+    /// </summary>
+    internal double AcceptedLossUpTo { get; init; }
+
+    /// <summary>
+    /// What <see cref="DamagedUpTo"/> was when an operator accepted the loss. That does not remove the rows which the repair has brought back, so on an edge
+    /// it still counts until a complete hub has sent a copy (rule 50).
+    /// </summary>
+    internal double AcceptedDamageUpTo { get; init; }
+
+    /// <summary>Like <see cref="LostUpTo"/>, but also during the repair. Rows up to this version may be missing, or be back after their removal.</summary>
+    internal double DamagedUpTo
+    {
+        get
+        {
+            var known = ReceivesFilteredRows ? Math.Max(LostUpTo, AcceptedDamageUpTo) : LostUpTo;
+            return Missing is { Cause: MissingCause.Repair } missing ? Math.Max(known, SetBackAt ?? missing.Since) : known;
+        }
+    }
 
     public TableFilter CoveredOf(NodeName origin) => Covers.GetValueOrDefault(origin, TableFilter.All);
 

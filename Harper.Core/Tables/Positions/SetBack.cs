@@ -29,6 +29,8 @@ public static class SetBack
             Since = positions.Since,
             Missing = positions.Missing is { } missing ? missing with { Merged = [] } : null,
             LostUpTo = positions.LostUpTo,
+            AcceptedLossUpTo = positions.AcceptedLossUpTo,
+            AcceptedDamageUpTo = positions.AcceptedDamageUpTo,
             HeldBack = positions.HeldBack,
             DeferredCopies = positions.DeferredCopies,
             Through = own > 0 ? ImmutableDictionary<NodeName, double>.Empty.Add(self, own) : ImmutableDictionary<NodeName, double>.Empty,
@@ -89,10 +91,14 @@ public static class SetBack
     {
         if (positions.SetBackAt is not null || positions.OwnWritesAt.IsEmpty) return positions;
         var (lostTo, recoveredTo) = (positions.Floor.GetValueOrDefault(self), copy.Vector.GetValueOrDefault(self));
+
+        // The copy of a Harper node does not say which writes it has returned.
+        var hasVector = copy.SourceIncarnation != Incarnations.OfOriginal;
         var awaited = positions.OwnWritesAt
             .Where(peer => Math.Min(peer.Value, lostTo) > recoveredTo && !positions.PeerIncarnations.ContainsKey(peer.Key))
-            .Select(peer => KeyValuePair.Create(peer.Key, Incarnations.Void));
-        return positions with { OwnWritesAt = [], PeerIncarnations = positions.PeerIncarnations.SetItems(awaited) };
+            .Where(peer => peer.Key != copy.Source || hasVector)
+            .Select(peer => peer.Key);
+        return RequiringCopies(positions, awaited) with { OwnWritesAt = [] };
     }
 
     /// <summary>
@@ -106,12 +112,58 @@ public static class SetBack
         var purgedTo = purges.PurgedTo.Values.DefaultIfEmpty().Max();
         if (purgedTo <= 0 || !purges.ShowsRollbackOf(before, copy.Source)) return positions;
 
-        var sources = positions.PeerIncarnations.Keys.Where(IsSource).Select(peer => KeyValuePair.Create(peer, Incarnations.Void)).ToList();
-        return sources is [] ? positions : positions with { SetBackAt = purgedTo, PeerIncarnations = positions.PeerIncarnations.SetItems(sources) };
-
-        bool IsSource(NodeName peer) => positions.FilterOfEdge(peer) is null && !positions.Cursors.ContainsKey(peer)
-            && positions.Taken.GetValueOrDefault(peer) is not { IsNone: true };
+        var sources = SourcesOf(positions).Where(peer => positions.FilterOfEdge(peer) is null).ToList();
+        return sources is [] ? positions : RequiringCopies(positions, sources) with { SetBackAt = purgedTo };
     }
+
+    /// <summary>
+    /// Marks the peers that may have lost writes which this copy has not returned (rule 16). Those versions count as present from now on, so the
+    /// claims of these peers would go unnoticed. Each edge has other rows, and a peer may have claimed writes that it knew only from an interrupted copy.
+    /// </summary>
+    /// <param name="before">The positions before the copy ended.</param>
+    internal static ReplicationPositions AfterPartialRecovery(ReplicationPositions positions, ReplicationPositions before, CopyCursor copy, NodeName self)
+    {
+        if (PeerMarks.RecoversOwn(positions, self) || positions.SetBackAt is not null || copy.SourceIncarnation == Incarnations.OfOriginal) return positions;
+
+        // A first source is expected to have all that was lost, and a later one what it has claimed.
+        var isFirst = PeerMarks.RecoversOwn(before, self) || before is { SetBackAt: not null, Missing.Cause: MissingCause.Repair };
+        var (lostTo, recoveredTo) = (before.Floor.GetValueOrDefault(self), copy.Vector.GetValueOrDefault(self));
+        var isShort = recoveredTo < (isFirst ? lostTo : Math.Min(lostTo, before.OwnWritesAt.GetValueOrDefault(copy.Source)));
+        var asksEdges = isShort || (PeerMarks.RecoversOwn(before, self) && positions.FilterOfEdge(copy.Source) is not null);
+
+        // A write after a restore is newer than the lost ones, so it hides them in the claim of a peer that receives it first.
+        var hidesClaims = before is { SetBackAt: { } restoredAt, Missing.Cause: MissingCause.Restore }
+            && before.Through.GetValueOrDefault(self) > restoredAt;
+        if (!asksEdges && !hidesClaims) return positions;
+
+        // If another claimant is still to be copied, only edges can have more than it.
+        var marksAll = isShort && !PeerMarks.MissesOwn(positions, self);
+        var marked = SourcesOf(before)
+            .Where(peer => peer != copy.Source)
+            .Where(peer => (asksEdges && positions.FilterOfEdge(peer) is not null)
+                || (hidesClaims && !before.OwnWritesAt.ContainsKey(peer))
+                || (marksAll && before.OwnWritesAt.GetValueOrDefault(peer, lostTo) > recoveredTo));
+        return MarkUnchecked(positions, marked);
+    }
+
+    /// <summary>
+    /// Requires a copy from every peer, once lost writes are found below newer ones (rule 16). The newer ones take the vectors of all peers past the
+    /// lost ones, so no vector shows any more who has those.
+    /// </summary>
+    internal static ReplicationPositions AfterHiddenLoss(ReplicationPositions positions) => MarkUnchecked(positions, SourcesOf(positions));
+
+    private static ReplicationPositions MarkUnchecked(ReplicationPositions positions, IEnumerable<NodeName> peers)
+    {
+        var marked = peers.Where(peer => !PeerMarks.HasLostOf(positions, peer)).Select(peer => KeyValuePair.Create(peer, Incarnations.Unchecked));
+        return positions with { PeerIncarnations = positions.PeerIncarnations.SetItems(marked) };
+    }
+
+    /// <summary>The peers from which this node receives changes, except for Harper nodes.</summary>
+    private static IEnumerable<NodeName> SourcesOf(ReplicationPositions positions) => positions.PeerIncarnations.Keys
+        .Where(peer => !positions.Cursors.ContainsKey(peer) && positions.Taken.GetValueOrDefault(peer) is not { IsNone: true });
+
+    private static ReplicationPositions RequiringCopies(ReplicationPositions positions, IEnumerable<NodeName> peers) =>
+        positions with { PeerIncarnations = positions.PeerIncarnations.SetItems(peers.Select(peer => KeyValuePair.Create(peer, Incarnations.Void))) };
 
     /// <summary>For each origin, the version up to which a row that a copy lacks was deleted. Empty: the copy deletes nothing (rule 22).</summary>
     internal static ImmutableDictionary<NodeName, double> SweptBy(ReplicationPositions positions, CopyCursor copy)

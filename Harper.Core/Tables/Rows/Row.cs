@@ -111,6 +111,9 @@ public sealed record Row(
     internal IEnumerable<Stamp> Stamps =>
         Patched.Select(each => each.Stamp).Concat(OpenAdds.Select(add => add.Stamp)).Append(Base).Where(stamp => stamp != default);
 
+    /// <summary>The greatest of <see cref="Stamps"/> with this origin; default: there is none.</summary>
+    internal Stamp LastWriteOf(Identity.NodeName origin) => Stamps.Where(stamp => stamp.Origin == origin).DefaultIfEmpty().Max();
+
     /// <summary>Whether the base, an attribute or an add has this stamp.</summary>
     internal bool Has(Stamp stamp)
     {

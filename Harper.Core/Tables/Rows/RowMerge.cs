@@ -58,7 +58,9 @@ public static class RowMerge
     private static Row RebaseBelow(Row row, Stamp stamp, bool alive, EncodedRecord value)
     {
         var patched = row.Patched.RemoveAll(attribute => attribute.Stamp <= stamp);
-        var adds = row.Adds.RemoveAll(add => add.Stamp <= stamp || (add.IsWatermark && !patched.Any(attribute => attribute.Name == add.Name)));
+
+        // A folded increment disappears with the value that contained it. Its stamp must go too, or the increment could not be applied again.
+        var adds = row.Adds.RemoveAll(add => add.Stamp <= stamp || (add.IsTrace && !patched.Any(attribute => attribute.Name == add.Name)));
         if (!patched.IsEmpty)
         {
             var (overlay, before) = (new RowOverlay(value), new RowOverlay(row.Value));

@@ -10,7 +10,8 @@ internal static class MessageHints
 
     private const string Stalled = "Agreed tables and locks stand still";
 
-    private const string FullDisk = "Enlarge the volume or free some space: delete old backups, log files and '+set-aside-' folders, or drop tables. "
+    private const string FullDisk = "Enlarge the volume or free some space. Look first for unrelated files on that disk, "
+        + "old backups, log files, and the copies of databases in '+set-aside-' folders. Otherwise, drop tables. "
         + "'harper delete_transaction_logs_before database=DATABASE table=ANY_TABLE timestamp=$(date +%s000)' empties a database's transaction log, "
         + "after which peers that lag need a full copy. Writes resume automatically. Until then, reads on this node may be stale, "
         + "and linearizable reads of strongly consistent tables, the default on the PostgreSQL port, can fail: use another node.";

@@ -5,6 +5,7 @@ using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Permissions;
+using Harper.Core.Positions;
 using Harper.Core.Postgres;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
@@ -92,6 +93,7 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
                 throw PgError.NotServed($"{extended} while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             if (rows.AddsCounters && !session.Parts.Data.ClusterRuns(ClusterVersion.V050))
                 throw PgError.NotServed("a counter column while a member may run a release before 0.5.0", "upgrade and connect all nodes");
+            foreach (var change in rows.Changed) TableOptions.RefuseShardedConversion(change, database.Engine.Catalog);
             if (rows.AddsLocalConstraints || rows.ConvertsTables) TableOptions.RefuseOtherReleases(session.Parts.Data.ClusterVersion, rows);
             var isPermanent = !rows.Names.All(draft.IsTemporary);
             if (isPermanent) _transaction.Pending.AdmitDefinition(database.Name);
@@ -186,8 +188,8 @@ internal sealed partial class PgDefining(PgSession session, PgReplies replies, P
             await _transaction.Locks.LockTableAsync(name, new TableName(""), LockMode.AccessExclusive, _cancellation).ConfigureAwait(false);
         var (database, isNew) = _databases.Find(name) is { } found ? (found, false) : await _databases.CreateAsync(name).ConfigureAwait(false);
         if (isNew && !isOwn) await HideAsync(database).ConfigureAwait(false);
-        // Applications repeat CREATE … IF NOT EXISTS at each start, also at a site without its link.
-        if (!isOwn || !_statement.IsConditional || !database.Engine.Catalog.HasLocalLocks)
+        // Applications repeat CREATE … IF NOT EXISTS at each start, also at a site without its link. An incomplete replica may lack declarations.
+        if (!isOwn || !_statement.IsConditional || !database.Engine.Catalog.HasLocalLocks || !database.Replica().Allows(ReplicaUse.Copy))
             await _transaction.Locks.CatchUpAsync(name, _cancellation).ConfigureAwait(false);
         else if (_statement is Drop or Alter)
             await _transaction.Locks.TryAskLeaderAsync(_cancellation).ConfigureAwait(false);

@@ -24,7 +24,10 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         {
             await RewriteAsync(rows).ConfigureAwait(false);
             foreach (var table in rows.Reindexed) await _transaction.Large.ReindexAsync(_database, table, session.Caller, cancellation).ConfigureAwait(false);
-            Validate(rows);
+
+            // The check of a foreign key can meet the write intents of another transaction, and then waits for it.
+            var validated = await Restarts.RunAsync<PendingRows>(session.Parts, _transaction, _ => new(Validate(rows)), cancellation).ConfigureAwait(false);
+            _transaction.Define(validated);
         }
         catch (OperationError broken) when (broken.Violation is not null)
         {
@@ -44,7 +47,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
     }
 
     /// <summary>A stage has judged all but the foreign keys. The leader validates again only if rows have changed since this snapshot.</summary>
-    private void Validate(RowConsequences rows)
+    private Attempt<PendingRows> Validate(RowConsequences rows)
     {
         // The version is read first, so that the snapshot has at least that.
         var engine = session.Parts.Data.Databases.Require(_database, 404).Engine;
@@ -55,7 +58,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         var validation = new RowValidation(draft, rows, constraints.Rows, engine.Catalog.Schema, version);
         var changes = validation.Run(pending.Schema?.Changes ?? PendingSchema.None);
         var now = (session.Parts.Sql.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds;
-        _transaction.Define(pending.Under(_database, changes.WithValidationTime(now), []));
+        return new(pending.Under(_database, changes.WithValidationTime(now), []));
     }
 
     /// <summary>A deferred check knows its row by the present columns, so it cannot wait until they have changed.</summary>

@@ -346,6 +346,10 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         {
             throw Violations.Unfollowed(unseen.Table, unseen.Constraint!);
         }
+        catch (OperationError broken) when (broken is { Status: not 412, Violation: { Kind: ViolationKind.NoParent } orphan } && MayBeMissedChild(orphan))
+        {
+            throw PgIsolation.ConcurrentUpdate();
+        }
         catch (OperationError broken) when (broken.Violation is { } violation && (broken.Status != 412 || pending.Deferred.Awaits(violation.Constraint)))
         {
             // Only a value that another write has just taken is worth another run, in which ON CONFLICT finds it.
@@ -360,6 +364,10 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         {
             throw PgError.Of("40003", $"the transaction may have been committed, so check before you retry: {failure.Message}");
         }
+
+        // After DDL, an action finds only the children in the transaction's snapshot. A retry acts on the newer ones too.
+        bool MayBeMissedChild(Violation orphan) => pending.Schema is { Changes.IsEmpty: false } && !pending.Deferred.Awaits(orphan.Constraint)
+            && Isolation?.HasChanged(name, new TableName(orphan.Table)) == true;
 
         bool LacksRowsOf(string table) =>
             database.Engine.Catalog.Find(new TableName(table)) is null || database.Engine.Positions.HasOnlySomeRows(new TableName(table));

@@ -32,6 +32,7 @@ public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperat
         var check = new FieldCheck(call.Fields);
         DatabaseName? database = call.Fields.Has("database") ? new DatabaseName(check.Database()) : null;
         var limit = check.Count("limit", 1) ?? UsualLimit;
+        check.Flag("values");
         check.Throw();
         return (database, limit);
     }
@@ -48,6 +49,8 @@ public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperat
 
     private ValueTask<OperationAnswer> List((DatabaseName? Database, int Limit) arguments, OperationCall call, CancellationToken cancellation)
     {
+        var withValues = call.Fields.Flag("values");
+        if (withValues && !call.Caller.SuperUser) throw OperationError.Forbidden("Only a super_user may read quarantined values: omit 'values'");
         var asked = arguments.Database is { } name ? [databases.Require(name, 404)] : databases.All.OrderBy(database => database.Name.Value, StringComparer.Ordinal).ToList();
         return ValueTask.FromResult(new OperationAnswer(200, writer =>
         {
@@ -56,7 +59,7 @@ public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperat
             foreach (var database in asked.TakeWhile(_ => left > 0))
                 foreach (var held in call.Caller.SuperUser ? database.Engine.ReadQuarantine(left) : SeenBy(call.Caller, database).Take(left))
                 {
-                    Write(writer, database.Name, held);
+                    Write(writer, database.Name, held, withValues);
                     left--;
                 }
             writer.WriteEndArray();
@@ -94,8 +97,7 @@ public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperat
         return OperationAnswer.Message($"{cleared} transactions removed from the quarantine of database '{arguments.Database}'");
     }
 
-    /// <summary>Names the rows without their values: what was set aside is often what cannot be read.</summary>
-    private static void Write(Utf8JsonWriter writer, DatabaseName database, QuarantinedTransaction held)
+    private static void Write(Utf8JsonWriter writer, DatabaseName database, QuarantinedTransaction held, bool withValues)
     {
         writer.WriteStartObject();
         writer.WriteString("database", database.Value);
@@ -113,6 +115,9 @@ public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperat
             writer.WriteString("table", change.Table.Value);
             writer.WritePropertyName("hash_value");
             KeyCodec.WriteJson(change.Key.Span, writer);
+
+            // The system tables contain password hashes and keys.
+            if (withValues && !database.IsSystem) QuarantinedValues.Write(writer, change);
             writer.WriteEndObject();
         }
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
@@ -13,13 +12,16 @@ namespace Harper.Actors.Agreement;
 /// <summary>Brings the tables of this node in line with what the cluster proposes and decides.</summary>
 internal static class AgreedSchema
 {
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
+
     /// <summary>Waits for tables that have just been made elsewhere. Returns what is still missing then; null: nothing.</summary>
-    public static async ValueTask<string?> LackAsync(this Proposal proposal, IDatabaseDirectory databases, TimeSpan patience, CancellationToken cancellation)
+    public static async ValueTask<string?> LackAsync(
+        this Proposal proposal, IDatabaseDirectory databases, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
     {
-        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(10, cancellation).ConfigureAwait(false))
+        for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time, cancellation).ConfigureAwait(false))
         {
             var lack = proposal.Lack(databases.Find(proposal.Database)?.Engine.Catalog);
-            if (lack is null || Stopwatch.GetElapsedTime(began) > patience) return lack;
+            if (lack is null || time.GetElapsedTime(began) > patience) return lack;
         }
     }
 

@@ -38,7 +38,8 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         if (proposal.ChangesSchema) database ??= (await databases.CreateAsync(proposal.Database).ConfigureAwait(false)).Database;
 
         // A leader that lacks a table resigns, and an attached node with a schema of its own must not cause that.
-        if (!proposal.Tables.IsEmpty && await proposal.LackAsync(databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)
+        if (!proposal.Tables.IsEmpty
+            && await proposal.LackAsync(databases, SchemaDeadline, TimeProvider.System, cancellation).ConfigureAwait(false) is { } lack)
             throw LeaderCommits.Unwritten($"the hub {self} {proposal.Explain(lack, databases)}");
         AgreedFlows.RefuseBeside(consensus.OlderVoters, known, proposal, database?.Engine.Catalog);
         if (link.Rows?.Filter is { } filter && filter.Edge == asker && proposal.Tables.Any(table => filter.Up.ContainsKey(table.Name)))

@@ -5,6 +5,7 @@ using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Microsoft.Extensions.Logging;
@@ -72,9 +73,10 @@ internal sealed partial class IntentResolver(
     /// <returns>False if nothing is left to do.</returns>
     private async Task<bool> StepAsync(IDatabaseHandle database, Dictionary<TableName, IntentResolution> resolutions)
     {
-        // A full copy brings the declaration of an intent table before its rows.
+        // A full copy brings the declaration of an intent table before its rows, which may only follow in the log.
         var catalog = database.Engine.Catalog;
-        if (database.Engine.Positions.Copy is not null) return false;
+        var replica = database.Replica();
+        if (replica.Positions.Copy is not null || !replica.Allows(ReplicaUse.ReadCurrent)) return false;
         var tables = WriteIntents.In(catalog).ToLookup(table => WriteIntents.StateOf(table).IsCommitted);
         var fences = catalog.Schema.Fences.Select(fence => catalog.Hidden.GetValueOrDefault(new TableName(fence.StagedAs!))).OfType<TableDefinition>();
         var abandoned = tables[false].Concat(fences).Where(table => locks.AreFree([WantedLock.OfIntents(database.Name, table.Name, isOwner: false)])).ToList();

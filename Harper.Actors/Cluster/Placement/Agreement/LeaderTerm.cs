@@ -121,7 +121,7 @@ internal sealed class LeaderTerm(ILeadership lead, TablesMachine machine, Agreem
 
         if (proposal.ChangesSchema && parts.Databases.Find(proposal.Database) is null)
             await parts.Databases.CreateAsync(proposal.Database).ConfigureAwait(false);
-        if (await proposal.LackAsync(parts.Databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)
+        if (await proposal.LackAsync(parts.Databases, SchemaDeadline, parts.Time, cancellation).ConfigureAwait(false) is { } lack)
         {
             if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
             var catalog = parts.Databases.Find(proposal.Database)?.Engine.Catalog;

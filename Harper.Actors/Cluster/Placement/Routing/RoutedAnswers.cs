@@ -21,11 +21,14 @@ internal static class RoutedAnswers
     {
         if (table.Routing is null) throw new OperationError(503, "it does not route the table");
         LateVersions.AskFor(table, question.AtLeast);
-        for (int waited = 0, pause = 1; !HasReached(table, question) && waited < LongestWaitMs; waited += pause, pause = Math.Min(pause * 2, 50))
+        for (int waited = 0, pause = 1; !HasReceived(table, question) && waited < LongestWaitMs; waited += pause, pause = Math.Min(pause * 2, 50))
             await table.Table.Holders.PauseAsync(pause, cancellation).ConfigureAwait(false);
 
         var isApart = table.Reunion.Awaits(question.Asker) || (table.Layout.IsScattered && table.Reunion.IsCrossedBy(question.AtLeast));
-        var before = table.Header() with { HasReached = HasReached(table, question) };
+
+        // Subscribers ask for the header alone, and must not stall behind a replica whose clock is slow.
+        var hasReached = question.Topic == Header ? HasReceived(table, question) : RoutedReads.Shows(table, question.AtLeast);
+        var before = table.Header() with { HasReached = hasReached };
         var body = await makeBody().ConfigureAwait(false);
         var after = table.Header();
 
@@ -72,6 +75,6 @@ internal static class RoutedAnswers
         _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
     };
 
-    private static bool HasReached(RoutedTable table, RoutedQuestion question) => question.AtLeast.IsEmpty
+    private static bool HasReceived(RoutedTable table, RoutedQuestion question) => question.AtLeast.IsEmpty
         || (table.Table.Database.Engine.Positions.Through is var through && question.AtLeast.All(each => through.GetValueOrDefault(each.Key) >= each.Value));
 }

@@ -146,6 +146,7 @@ internal static class ClusterPages
         get_quarantine: Lists changes of other nodes that cannot be applied here.
           database text one database
           limit number the maximum number of results
+          values boolean true: also show the operation and the value of each change
         clear_quarantine: Discards quarantined changes.
           database! text the database
           timestamp number only this transaction, as get_quarantine shows it

@@ -50,7 +50,9 @@ internal static class ReceivingCopy
     {
         var (context, moment) = (step.Context, step.Moment);
         var vector = start?.Source?.Vector ?? ImmutableDictionary<NodeName, double>.Empty;
-        var edgeVector = context.IsFromEdge ? new EdgeVector(vector, step.State.Passing.Of(vector.Keys)) : null;
+        var edgeVector = context.IsFromEdge
+            ? new EdgeVector(vector, step.State.Passing.Of(vector.Keys)) { OwnFloor = start?.Source?.Floor.GetValueOrDefault(context.Peer) ?? 0 }
+            : null;
         if (context.IsFromEdge) vector = vector.RemoveRange(vector.Keys.Where(origin => origin != context.Peer && origin != context.Self));
         var impossible = RelayTrust.Impossible(vector, context.Peer, context.Self, moment.Now);
         if (!impossible.IsEmpty)
@@ -62,7 +64,7 @@ internal static class ReceivingCopy
 
         // The copy may have left a stage when its first source swapped it in. A source that has not come so far would bring the rest under neither name.
         // To wait for that source would never end if it can get the swap only from here, so the copy goes back to its first row.
-        if (step.Copying.Resumes is { Table: not null } left && start?.Source is not null && LacksSwap(vector, moment.Catalog))
+        if (step.Copying.Resumes is { Table: not null } left && start?.Source is not null && Snapshots.SnapshotRules.LacksSwap(vector, moment.Catalog))
         {
             step.Apply(new CommitRequest.CopyChunk([], left with { Table = null, After = default }), null);
             step.Close(SessionClose.Resume("the source lacks a change of the schema that this node has, so the copy begins anew"));
@@ -87,10 +89,6 @@ internal static class ReceivingCopy
         var floor = context.IsFromEdge || context.IsFromLeaf ? null : start?.Source?.Floor;
         step.Apply(new CommitRequest.CopyChunk([], cursor) { IsStart = true, SourceFloor = floor }, null);
     }
-
-    /// <summary>Whether this node has replaced a table with its staging table in a commit that a source lacks.</summary>
-    public static bool LacksSwap(ImmutableDictionary<NodeName, double> vector, DatabaseCatalog catalog) =>
-        catalog.Schema.Tables.Any(table => table.Life.SwappedAt > Agreement.AgreedOrigin.LatestIn(vector));
 
     /// <summary>Hands the rows of consecutive messages to the writer as one chunk, together with the cursor.</summary>
     public static void OnRows(ReceivingSteps step, List<ReceivedTransaction> rows, long bytes)

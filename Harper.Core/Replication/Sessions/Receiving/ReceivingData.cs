@@ -114,6 +114,7 @@ internal static class ReceivingData
             HasBlobs = files is not null,
             IsPiece = transaction.IsPiece,
             IsPatient = step.Confirming.PatienceMs > 0,
+            AskedAfter = isChained && origin == context.Peer ? step.Asked.PeerVersion : null,
             Run = run,
             Rows = context.Rows,
             Stubs = intake.Stubs,

@@ -80,6 +80,9 @@ internal static class ReceivingRelay
     {
         var (version, origin) = stamp;
         if (origin == step.Context.Peer || RelayTrust.CanBeKnown(version, step.Moment.Now)) return false;
+
+        // This node believed the version before its clock was set back, and would not ask again for what a hub adds to that transaction.
+        if (version <= step.Moment.Positions.Through.GetValueOrDefault(origin)) return false;
         ReceivingFigures.OnDisbelieved(step);
 
         // The position will pass this edge's changes, which the peer may have accepted although this hub has rejected them (rule 51).

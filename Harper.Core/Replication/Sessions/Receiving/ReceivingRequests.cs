@@ -25,6 +25,9 @@ internal sealed record RequestState
     /// <summary>When the running stream was last told to leave out more nodes; 0: never. It does not say from where on it has obeyed.</summary>
     public double NarrowedAt { get; init; }
 
+    /// <summary>Up to which version this node had the peer's own transactions when it asked for a stream; null: it asked for a copy.</summary>
+    public double? PeerVersion { get; init; }
+
     /// <summary>The tables that the request excluded because they are local to this node.</summary>
     public TableFilter OwnTables { get; init; } = TableFilter.None;
 
@@ -52,6 +55,7 @@ internal static class ReceivingRequests
         var request = step.Dialect.PlanRequest(step, copy, from);
         step.Send(request.Frame);
         step.Requested(request, copy);
+        step.Asked = step.Asked with { PeerVersion = copy ? null : step.Moment.Positions.Through.GetValueOrDefault(step.Context.Peer) };
         CopyCatchUp.Follow(step);
         step.Dialect.OnRequested(step, copy);
     }

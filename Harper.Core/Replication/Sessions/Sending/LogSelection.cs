@@ -52,6 +52,9 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     /// <summary>Tells the edges of this node, of whose changes the peer may have got fewer from another hub (rule 51); null: there are none.</summary>
     internal Predicate<NodeName>? IsEdge { get; init; }
 
+    /// <summary>This node's vector when the stream began.</summary>
+    internal ImmutableDictionary<NodeName, double> Through { get; init; } = [];
+
     /// <summary>The peer has reported the Raft commits up to this one, so they are omitted (rule 39).</summary>
     internal Stamp Applied { get; set; }
 
@@ -206,8 +209,15 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     {
         var origin = Plan.AskedAs(entry.Stamp.Origin);
         var start = Plan.Starts.GetValueOrDefault(origin);
-        if (entry.Stamp.Version <= start && Plan is { ByVersion: true, Rows: null } && entry.Position > Plan.RowsAfter && IsEdge?.Invoke(origin) == true)
-            return true;
+        if (entry.Stamp.Version <= start && Plan is { ByVersion: true, Rows: null })
+        {
+            if (entry.Changes is [{ Note.Kind: Edges.RowNoteKind.CopiedIncrement }]) return false;
+
+            // A peer that lacked an earlier entry of this edge had excluded it, so its confirmations do not cover the later ones.
+            // Neither do they cover the withheld writes that are logged ahead of the first entry that it lacks.
+            var leadsLackedEntry = double.IsNaN(entry.Previous) && entry.Position > start && start < Through.GetValueOrDefault(origin);
+            if (IsEdge?.Invoke(origin) == true && (entry.Position > Plan.RowsAfter || _seen.ContainsKey(origin) || leadsLackedEntry)) return true;
+        }
 
         // A transaction that came without order promises nothing by its version. But a peer that has passed it by position too may have settled it since.
         if (Plan.ByVersion)

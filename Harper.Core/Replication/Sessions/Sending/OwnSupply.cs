@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Wire.Control;
@@ -58,6 +60,7 @@ internal static class OwnSupply
         {
             // A close could lose the end of the copy or its confirmation, and two nodes that copy from each other would repeat their copies forever.
             case SendingPhase.Streaming when step.Given.Giving is not null || step.Supply.UnconfirmedCopy is not null: AwaitConfirmation(step); break;
+            case SendingPhase.Streaming when DeliversRename(step): break;
             case SendingPhase.Streaming: step.Dialect.OnOwnCopy(step, copying); break;
             case SendingPhase.Waiting when !copying: SendingTurns.Serve(step); break;
             // The peer was served a copy in spite of this node's own copy, from before the rows that came here since.
@@ -100,6 +103,14 @@ internal static class OwnSupply
     /// <summary>Whether a request must wait, because another node is the better source for now, or this node has missed a rewrite.</summary>
     public static bool HoldsBack(SendingSteps step) => (IsIncomplete(step) && !IsOverdue(step)) || AwaitsFirstCopy(step) || ReplacedTables.HoldsBack(step);
 
+    /// <summary>A restored node rejects every copy that predates a rename, and those attempts must not end the stream that brings it to their source.</summary>
+    private static bool DeliversRename(SendingSteps step)
+    {
+        if (step.Moment is not { Positions.SetBackAt: not null } moment || step.State.Serving is not { } plan) return false;
+        var applied = AgreedOrigin.LatestIn(plan.Starts);
+        return moment.Catalog.Tables.Values.Any(table => table.RenamedAt > applied);
+    }
+
     private static void AwaitConfirmation(SendingSteps step)
     {
         step.AwaitConfirmation();
@@ -129,13 +140,14 @@ internal static class OwnSupply
 
     /// <summary>
     /// Whether a waiting peer is served although this node's own copy runs. A stream is not, but a copy is, because this node's copy may be waiting for that
-    /// very peer.
+    /// very peer. So is a stream if the copy predates a rename: no source can provide a newer one until it has that commit, which only this node may have.
     /// </summary>
     private static bool IsOverdue(SendingSteps step)
     {
         if (step.State.Phase != SendingPhase.Waiting || step.Moment is not { } moment) return false;
         var waited = step.Now - step.State.WaitingSince > CopyAnywayAfterMs;
         if (moment.Positions.Copy is not { } copy) return waited;
+        if (waited && TableRenames.MustRestart(copy, moment.Positions, moment.Catalog.Tables.Values)) return true;
         return SendingRequests.AsksForCopy(step.State) && ((copy.Source == step.State.Named && !step.Dialect.AwaitsMerge(copy)) || waited);
     }
 }

@@ -26,7 +26,10 @@ public sealed record SendPlan(
     /// <summary>An original has this node's changes for so long beyond their start, so the log need not reach back further.</summary>
     internal double OwnOverlapMs { get; init; }
 
-    /// <summary>The position up to which a peer that asks by vector has the entries without order.</summary>
+    /// <summary>
+    /// The position up to which a peer that asks by vector has the entries without order, from this log or from the copy before this stream. To send one
+    /// again could bring back a row whose tombstone is purged.
+    /// </summary>
     internal double Passed { get; init; }
 
     /// <summary>Original → the position in its log after which the peer lacks its messages, whatever the peer has confirmed.</summary>
@@ -47,8 +50,14 @@ public sealed record SendPlan(
     /// <summary>With a filter on rows: the version up to which the peer had this node's changes before any copy.</summary>
     internal double OwnStart { get; init; }
 
+    /// <summary>The versions above <see cref="OwnStart"/> that the peer has too. Their rows may have been deleted and purged there.</summary>
+    internal (double After, double UpTo) OwnAtPeer { get; init; }
+
     /// <summary>Up to this position the peer has the rows of filtered tables, by what it has confirmed or by the copy before this stream.</summary>
     internal double RowsAfter { get; init; }
+
+    /// <summary>The position up to which an edge says it has applied this hub's log. After a rollback, that includes entries which the hub has lost.</summary>
+    internal double AppliedByEdge { get; init; }
 
     public bool Wants(NodeName origin) =>
         !Excluded.Contains(origin) && (OnlyOrigin is null || OnlyOrigin == origin) && (!OnlyStarts || Starts.ContainsKey(AskedAs(origin)));

@@ -104,8 +104,9 @@ internal static class SubscriptionFrames
         if (frame.Source.Answers is { } answers) to.Member("answers", answers);
         if (frame.Source.Purges is not { } purges) return;
         to.Text("purges");
-        to.Map(7);
+        to.Map(purges.AcceptedLossUpTo > 0 ? 8 : 7);
         to.Member("lost", purges.LostUpTo);
+        if (purges.AcceptedLossUpTo > 0) to.Member("accepted", purges.AcceptedLossUpTo);
         to.Member("acknowledged", purges.IsAcknowledged);
         to.Member("stale", purges.IsStale);
         to.Text("vector");
@@ -255,6 +256,7 @@ internal static class SubscriptionFrames
             {
                 case "acknowledged": purges = purges with { IsAcknowledged = reader.Boolean(member) }; break;
                 case "lost": purges = purges with { LostUpTo = reader.Number(member) }; break;
+                case "accepted": purges = purges with { AcceptedLossUpTo = reader.Number(member) }; break;
                 case "stale": purges = purges with { IsStale = reader.Boolean(member) }; break;
                 case "vector": purges = purges with { PurgedTo = Vector(ref reader, member) }; break;
                 case "complete": purges = purges with { Complete = Filter(ref reader, member) }; break;

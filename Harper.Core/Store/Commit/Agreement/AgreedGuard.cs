@@ -31,7 +31,9 @@ internal sealed class AgreedGuard : WriteGuard
     /// <summary>Whether a copy from this hub would bring an edge rows from before its last Raft commit, which no vector would show there (rule 49).</summary>
     public static bool IsBehindEdge(ReplicationPositions positions, DatabaseCatalog catalog, Edges.RowFilter filter, IEnumerable<Stamp> edgeVector)
     {
-        var applied = Agreement.AgreedOrigin.LatestIn(positions.Through);
+        // A copy from a hub that lacks rows removes none, so the edge would keep those that the copied commits have deleted or moved.
+        var lacksRows = new ReplicaState(positions).LacksAsSource > MissingCause.Restore;
+        var applied = lacksRows ? 0 : Agreement.AgreedOrigin.LatestIn(positions.Through);
         return edgeVector.Any(stamp => Agreement.AgreedOrigin.Is(stamp.Origin) && stamp.Version > applied)
             && filter.Down.Keys.Any(table => catalog.Find(table) is { IsAgreed: true });
     }
@@ -40,18 +42,22 @@ internal sealed class AgreedGuard : WriteGuard
     /// Whether an edge has applied Raft commits that a copy from its hub lacks. The copy could bring back rows that have left the filter since.
     /// </summary>
     public static bool HasOvertaken(ReplicationPositions positions, ImmutableDictionary<NodeName, double> copyVector) =>
-        Agreement.AgreedOrigin.LatestIn(copyVector) is > 0 and var copied && Agreement.AgreedOrigin.LatestIn(positions.Through) > copied;
+        Agreement.AgreedOrigin.LatestIn(copyVector) is > 0 and var copied && LatestCommit(positions) > copied;
+
+    /// <summary>Includes the commits that have come only with copied rows, or with a copy of some tables.</summary>
+    private static double LatestCommit(ReplicationPositions positions) =>
+        Math.Max(Agreement.AgreedOrigin.LatestIn(positions.Through), Agreement.AgreedOrigin.LatestIn(positions.Seen));
 
     /// <summary>
     /// Whether a hub takes committed rows from an edge's copy. That copy has no declarations, so its table names are valid only if the edge is not ahead.
     /// Only a hub that has lost rows needs them.
     /// </summary>
-    public static bool TakesFromEdge(CommitGroup group, EdgeVector edge, TableName table)
+    public static bool TakesFromEdge(CommitGroup group, EdgeVector edge, in CopiedChange copied)
     {
-        var positions = group.Positions;
-        var known = Math.Max(Agreement.AgreedOrigin.LatestIn(positions.Through), Agreement.AgreedOrigin.LatestIn(positions.Seen));
+        if (!Agreement.AgreedOrigin.Is(copied.Stamp.Origin)) return true;
+        var (positions, table) = (group.Positions, copied.Change.Table);
         return positions.Missing is { Cause: MissingCause.Repair } && group.State.Tables.ContainsKey(table)
-            && Agreement.AgreedOrigin.LatestIn(edge.Versions) <= known;
+            && Agreement.AgreedOrigin.LatestIn(edge.Versions) <= LatestCommit(positions);
     }
 
     public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableDefinition table, in LocalWrite write, bool isDraft) =>

@@ -1,6 +1,9 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
+using Harper.Core.Transactions;
 
 namespace Harper.Core.Commit;
 
@@ -38,6 +41,20 @@ internal static class DeferredTables
         {
             if (Owns(state, change.Table, request.Transaction.Stamp.Version))
                 return new(CommitRejection.Gap, $"the schema change that freed the name '{change.Table}' has not arrived yet");
+        }
+
+        return null;
+    }
+
+    /// <summary>The copy of an edge has no declarations, so its rows can be ahead of the Raft commit that has created their table again.</summary>
+    public static CommitResult.Rejected? RefuseEarly(CommitGroup group, EdgeVector? edge, IEnumerable<CopiedChange> rows)
+    {
+        if (edge is null || AgreedOrigin.LatestIn(edge.Versions) <= AgreedOrigin.LatestIn(group.Positions.Through)) return null;
+        foreach (var (change, stamp) in rows.Where(copied => !AgreedOrigin.Is(copied.Stamp.Origin)))
+        {
+            var isDropped = group.State.FindRows(change.Table) is null && group.State.Dropped.ContainsKey(change.Table);
+            if (isDropped || Owns(group.State, change.Table, stamp.Version))
+                return new(CommitRejection.Gap, $"the schema change that has created '{change.Table}' has not arrived yet");
         }
 
         return null;

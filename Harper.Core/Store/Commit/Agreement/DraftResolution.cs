@@ -194,7 +194,17 @@ internal sealed class DraftResolution
         // A new life must begin after the drop of any table that had its name.
         var stamp = StampFor(request);
         var ended = _group.State.Dropped.Values.Select(table => table.Definition.DroppedUpTo).DefaultIfEmpty().Max();
-        _schema = new SchemaDraft(_group, stamp with { Version = Math.Max(stamp.Version, Math.BitIncrement(ended)) });
+        var version = Math.Max(stamp.Version, Math.BitIncrement(ended));
+
+        // All clocks follow Raft's versions, so the leader does not follow a clock that is far ahead.
+        var superseded = request.Locks?.Supersedes ?? 0;
+        if (superseded >= version && superseded > _latest)
+        {
+            return new(CommitRejection.Overloaded, "Nothing was written, because this transaction with DDL could lose against earlier writes from a clock "
+                + $"that is {superseded - _group.Now:0} ms ahead: correct the clock, and retry after that time");
+        }
+
+        _schema = new SchemaDraft(_group, stamp with { Version = Math.Max(version, Math.BitIncrement(superseded)) });
         return _schema.Apply(ref request);
     }
 

@@ -76,8 +76,11 @@ internal static class SchemaFollowing
             state.Tables.GetValueOrDefault(new TableName(intents.Name))?.ChangedIn = state.Commits + 1;
         if (now.Table is not { } table) return;
 
-        // A peer may have announced a later table of this name, and thereby the end of this one.
+        // A full copy may have brought the table that this stage became, but not its rows. They follow in the log, under the name of the stage.
         var name = new TableName(table);
+        if (state.Dropped.GetValueOrDefault(name) is { IsDropped: false } successor && successor.Name != name) return;
+
+        // A peer may have announced a later table of this name, and thereby the end of this one.
         if ((state.Tables.GetValueOrDefault(name) ?? state.Dropped.GetValueOrDefault(name))?.Definition.DroppedUpTo >= version)
         {
             var isOwnDrop = now.Declaration is null && before.Table(table)?.Life.Line == now.Line;

@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using Harper.Core.Identity;
-using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
@@ -33,12 +32,7 @@ internal sealed class StrictGuard : WriteGuard
     public override CommitResult.Rejected? Admit(CommitGroup group, PendingRow row, in Change change, TransactionChanges earlier) =>
         BorderGuard.Refuse(group, row, change, earlier);
 
-    /// <summary>The newer change may have moved the record, and a value must stay in the location for which it was written (invariant 16).</summary>
-    public override bool MayForwardSuperseded(PendingRow row, in Change change, Stamp stamp)
-    {
-        var rule = row.Table.Definition.Residency!.Rule;
-        if (rule.By is not { } by || change.Kind == ChangeKind.Delete) return true;
-        if (row.Current is not { } current || Border.PlaceOf(rule, row.Key, current, out _) is not { } present) return false;
-        return Border.PlaceOf(rule, change) is { } written ? written == present : new AttributeStamps(current, 1).Of(by) < stamp;
-    }
+    /// <summary>The newer change may have moved the record, and only a layout that follows the rule keeps the value in its location (invariant 16).</summary>
+    public override bool MayForwardSuperseded(PendingRow row, in Change change) =>
+        row.Table.Definition.Residency!.Rule.By is null || change.Kind == ChangeKind.Delete || Border.IsLaidOut(row.Table.Definition);
 }

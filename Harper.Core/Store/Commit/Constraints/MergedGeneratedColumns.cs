@@ -10,7 +10,7 @@ namespace Harper.Core.Commit;
 /// Computes the generated columns of a row again after a merge, which can combine inputs of several nodes (ADR 68). The expressions are immutable,
 /// so all nodes get the same values without replicating them.
 /// </summary>
-internal sealed class MergedGeneratedColumns(CommitGroup group)
+internal sealed class MergedGeneratedColumns(DatabaseState state, ShapeCache shapes, double now)
 {
     private DatabaseSchema? _schema;
     private IExpressions _expressions = NoExpressions.Instance;
@@ -21,8 +21,8 @@ internal sealed class MergedGeneratedColumns(CommitGroup group)
 
     public Row Recompute(TableDeclaration table, Row row)
     {
-        if (!ReferenceEquals(_schema, group.State.Schema)) (_schema, _expressions) = (group.State.Schema, group.State.ExpressionsAt(group.Now));
-        var (inputs, values) = (Counter.Visible(row), new RecordBuilder(group.Shapes));
+        if (!ReferenceEquals(_schema, state.Schema)) (_schema, _expressions) = (state.Schema, state.ExpressionsAt(now));
+        var (inputs, values) = (Counter.Visible(row), new RecordBuilder(shapes));
         values.AddAll(row.Value);
         foreach (var column in table.Columns)
             if (column.Generated is not null) values.Set(column.Name, Compute(table, column, inputs).Span);

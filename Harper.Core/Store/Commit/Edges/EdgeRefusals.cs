@@ -17,17 +17,23 @@ internal static class EdgeRefusals
     /// <summary>Stored entries of the quarantine have no kind, so these words tell a refusal from a change that cannot be read.</summary>
     private const string Because = "may write only records of";
 
+    /// <summary>Ends the reason of a change that came as part of a row. It lacks the values that the row's later changes had overwritten.</summary>
+    private const string PartOfRow = " (sent as part of a row)";
+
     /// <summary>A change of a row enters the quarantine at the end of the group, because the rest of the group may yet end its refusal.</summary>
-    public static void Add(CommitGroup group, RowFilter filter, in CopiedChange copied)
+    public static void Add(CommitGroup group, Refusal refusal)
     {
-        if (copied.Change.Kind == ChangeKind.Message)
+        if (refusal.Copied.Change.Kind == ChangeKind.Message)
         {
-            SetAside(group, filter, copied);
+            SetAside(group, refusal);
             return;
         }
 
         var refused = group.Refused ??= [];
-        refused.Add((filter, copied));
+
+        // Peers pass over the change as they read this log, so only this hub knows that the edge must lose the row.
+        if (refused.Count == 0 && group.Positions.PeerIncarnations.Count > 1) PositionResolution.MarkAgainstRollback(group);
+        refused.Add(refusal);
         group.OnUndo(() => refused.RemoveAt(refused.Count - 1));
     }
 
@@ -59,9 +65,14 @@ internal static class EdgeRefusals
     /// <summary>Comes after the last request of a group.</summary>
     public static void Revise(CommitGroup group)
     {
-        if (group.Logged.Count > 0 && group.QuarantineBefore.Transactions > 0) ReviseStored(group);
-        foreach (var (filter, copied) in group.Refused?.DistinctBy(each => (each.Copied.Stamp, each.Copied.Change.Table, each.Copied.Change.Key)) ?? [])
-            if (!Ends(group, filter, copied, mayBeSettled: false)) SetAside(group, filter, copied);
+        var stored = group.Logged.Count > 0 && group.QuarantineBefore.Transactions > 0 ? ReadStored(group) : [];
+        if (stored.Count == 0 && group.Refused is null) return;
+        var fresh = group.Refused?.DistinctBy(each => (each.Copied.Stamp, each.Row)).ToList() ?? [];
+        var byRow = stored.Select(each => each.Refusal).Concat(fresh).ToLookup(each => each.Row, each => each.Copied);
+        foreach (var (key, refusal) in stored)
+            if (Ends(group, refusal, byRow[refusal.Row], MayBeSettled(group, refusal.Copied.Stamp))) group.Quarantine.Remove(key);
+        foreach (var refusal in fresh)
+            if (!Ends(group, refusal, byRow[refusal.Row], mayBeSettled: false)) SetAside(group, refusal);
     }
 
     /// <summary>Ends the refusal of a change. A hub may lack the row of a spread table, so only that refusal tells that it lacks the change.</summary>
@@ -83,8 +94,9 @@ internal static class EdgeRefusals
     }
 
     /// <summary>Only a change that is not newer than a refused one can end its refusal, so most groups read no entry.</summary>
-    private static void ReviseStored(CommitGroup group)
+    private static List<(byte[] Key, Refusal Refusal)> ReadStored(CommitGroup group)
     {
+        List<(byte[], Refusal)> stored = [];
         using var cursor = group.State.Store.Cursor(Family.Quarantine);
         var oldest = new ByteBuilder(8).Double(group.Logged.Min(entry => entry.Stamp.Version));
         HashSet<Keys.RecordKey>? changed = null;
@@ -94,8 +106,11 @@ internal static class EdgeRefusals
             if (!changed.Contains(QuarantineCodec.RowOf(cursor.Key)) || group.Quarantine.IsChanged(cursor.Key)) continue;
             if (QuarantineCodec.Read(cursor.Value).Entry is not { ReleaseAt: null, Transaction: { Changes: [var change], Stamp: var stamp } } entry) continue;
             if (!entry.Reason.Contains(Because, StringComparison.Ordinal) || group.Positions.FilterOfEdge(stamp.Origin) is not { } filter) continue;
-            if (Ends(group, filter, new CopiedChange(change, stamp), MayBeSettled(group, stamp))) group.Quarantine.Remove(cursor.Key);
+            var isPartOfRow = entry.Reason.EndsWith(PartOfRow, StringComparison.Ordinal);
+            stored.Add((cursor.Key.ToArray(), new Refusal(filter, new CopiedChange(change, stamp), isPartOfRow)));
         }
+
+        return stored;
     }
 
     /// <summary>A repaired or restored database does not know how far its peers have settled until it has copied from one of them.</summary>
@@ -107,22 +122,43 @@ internal static class EdgeRefusals
     }
 
     /// <summary>The contents of blobs are not kept with a refused change, so only another hub can bring such a one.</summary>
+    /// <param name="ofRow">All refused changes of the same edge to the same row.</param>
     /// <param name="mayBeSettled">
     /// This hub must not judge the change again. Its peers would take a settled increment in a copy for one that they have already folded (rule 33).
     /// </param>
-    private static bool Ends(CommitGroup group, RowFilter filter, CopiedChange copied, bool mayBeSettled)
+    private static bool Ends(CommitGroup group, Refusal refusal, IEnumerable<CopiedChange> ofRow, bool mayBeSettled)
     {
-        var (change, stamp) = copied;
+        var (change, stamp) = refusal.Copied;
         if (EdgeResolution.IsOfSpreadTable(group, change)) return false;
         if (!group.State.Tables.TryGetValue(change.Table, out var table) || group.Find(table, change.Key) is not { Changed: true, Current: { } row })
             return false;
         if (row.Has(stamp)) return true;
         if (mayBeSettled) return false;
-        if (filter.ConditionOf(change.Table, toEdge: false) is not { } condition || condition.DecidedBy(row) > stamp) return false;
-        if (BlobValue.Files(change.Value) is not null || !EdgeResolution.HubTakes(condition, table, row, [copied], group.Now)) return false;
-        return RemoteResolution.Apply(group, new Transaction(stamp, null, [change]), RemoteResolution.Unordered);
+        if (refusal.Filter.ConditionOf(change.Table, toEdge: false) is not { } condition || condition.DecidedBy(row) > stamp) return false;
+
+        // The changes of a row are judged together, as when they arrived. Alone, the first could make the row another's, and lack values.
+        List<CopiedChange> changes = [refusal.Copied];
+        if (refusal.IsPartOfRow) changes.AddRange(ofRow.Where(each => each.Stamp > stamp).DistinctBy(each => each.Stamp).OrderBy(each => each.Stamp));
+        if (changes.Exists(each => BlobValue.Files(each.Change.Value) is not null)) return false;
+        if (!EdgeResolution.HubTakes(condition, table, row, changes, group.Now) || !Apply(group, refusal.Copied)) return false;
+        foreach (var later in changes.Skip(1)) Apply(group, later);
+        return true;
     }
 
-    private static void SetAside(CommitGroup group, RowFilter filter, in CopiedChange copied) => QuarantineResolution.SetRefusedAside(
-        group, copied, filter.Edge, $"{filter.Edge} {Because} '{copied.Change.Table}' whose {filter.ConditionOf(copied.Change.Table, toEdge: false)}");
+    private static bool Apply(CommitGroup group, CopiedChange copied) =>
+        RemoteResolution.Apply(group, new Transaction(copied.Stamp, null, [copied.Change]), RemoteResolution.Unordered);
+
+    private static void SetAside(CommitGroup group, Refusal refusal)
+    {
+        var (filter, table) = (refusal.Filter, refusal.Copied.Change.Table);
+        var reason = $"{filter.Edge} {Because} '{table}' whose {filter.ConditionOf(table, toEdge: false)}";
+        QuarantineResolution.SetRefusedAside(group, refusal.Copied, filter.Edge, refusal.IsPartOfRow ? reason + PartOfRow : reason);
+    }
+
+    /// <summary>A change of an edge that this hub has not accepted.</summary>
+    /// <param name="IsPartOfRow">It came together with other changes of its row.</param>
+    internal sealed record Refusal(RowFilter Filter, CopiedChange Copied, bool IsPartOfRow)
+    {
+        public (Identity.NodeName Edge, Identity.TableName Table, Keys.RecordKey Key) Row => (Filter.Edge, Copied.Change.Table, Copied.Change.Key);
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -85,43 +86,66 @@ internal static class EdgeResolution
         return taken.Length == transaction.Changes.Length ? transaction : transaction with { Changes = taken };
     }
 
+    /// <summary>Returns a deferred transaction of a hub without the patches whose rows have left this edge in the meantime.</summary>
+    public static Transaction WithoutRemovedRows(CommitGroup group, NodeName via, Transaction transaction)
+    {
+        var self = group.State.Self;
+        if (group.Positions.RowFilters.GetValueOrDefault(via) is not { } filter || filter.Edge != self || transaction.Stamp.Origin == self) return transaction;
+        return transaction with { Changes = transaction.Changes.RemoveAll(HasLostItsRow) };
+
+        bool HasLostItsRow(Change change) => change.Kind == ChangeKind.Patch && filter.Limits(change.Table, toEdge: true)
+            && group.State.FindRows(change.Table) is { } table && group.Find(table, change.Key).Current is null
+            && !EdgeTakes(filter.Down[change.Table], table, before: null, [new CopiedChange(change, transaction.Stamp)]);
+    }
+
     public static CommitResult Resolve(CommitGroup group, CommitRequest.FilteredRows request)
     {
         if (request.Sweep is { } copy && group.State.Tables.GetValueOrDefault(copy.Range.Table) is { Definition.IsAgreed: true }
             && AgreedGuard.HasOvertaken(group.Positions, copy.Vector))
             return new CommitResult.Rejected(CommitRejection.Gap, "another hub has brought newer commits, so the copy starts again");
+        if (RepairedRows.RefuseIfFull(group, request) is { } full) return full;
         var (filter, changed) = (request.Filter, 0L);
         var changes = request.Changes.RemoveAll(each => CopyResolution.IsOfFormerLife(group, each.Copied, request.AskedAt));
+        if (group.Positions.Copy is { EdgeVector: { } edge } running && running.Source == request.Via)
+        {
+            if (DeferredTables.RefuseEarly(group, edge, changes.Select(each => each.Copied)) is { } early) return early;
+            changes = changes.RemoveAll(each => each.Copied.Change.Table is var table
+                && group.State.FindRows(table) is null or { Definition.IsAgreed: true } && !AgreedGuard.TakesFromEdge(group, edge, each.Copied));
+        }
+
         if (request.Sweep is { } sweep) changed += EdgeSweep.Run(group, request, sweep);
         for (var (first, end) = (0, 1); first < changes.Length; (first, end) = (end, end + 1))
         {
-            var (change, stamp) = changes[first].Copied;
+            var change = changes[first].Copied.Change;
             if (changes[first].Leaves)
             {
                 // A hub whose row lacks a write of the edge names that write after the stamp of its own row.
                 var isRefusal = first > 0
                     && changes[first - 1] is { Leaves: true, Copied.Change: var last } && last.Key == change.Key && last.Table == change.Table;
-                changed += Leave(group, request, change, stamp, isRefusal) ? 1 : 0;
+                var receipt = IsReceipt(group, changes, first - 1) ? changes[first - 1].Copied.Stamp.Version : 0;
+                changed += Leave(group, request, changes[first].Copied, isRefusal, receipt) ? 1 : 0;
                 continue;
             }
 
+            if (IsReceipt(group, changes, first)) continue;
             while (end < changes.Length && changes[end] is { Leaves: false, Copied.Change: var next } && next.Key == change.Key && next.Table == change.Table)
                 end++;
             List<CopiedChange> ofRow = [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))];
             var watermarks = ofRow.FindAll(CounterWatermarks.IsWatermark);
             if (ofRow.RemoveAll(CounterWatermarks.IsWatermark) == end - first) continue;
             var taken = Taken(group, filter, request.Via, ofRow, request.Lent, isRow: true);
-            if (filter.Edge != group.State.Self) LeaveOutPurged(group, request.Via, taken);
+            if (filter.Edge != group.State.Self) PurgedEdgeRows.LeaveOut(group, request, taken);
             else if (DefersWholeRow(group, request, taken)) continue;
             var summed = filter.Edge == group.State.Self && taken.Count > 0 && IsOfSpreadTable(group, change) ? CopiedSums.United(group, taken) : null;
-            var late = LateIncrements.Among(group, filter, taken);
-            var hasLeftOut = watermarks.Count == 0 && LeaveOutAddedUp(group, taken);
+            LateWrites.QuarantineReplaced(group, filter, taken);
+            var late = LateWrites.IncrementsAmong(group, filter, taken);
+            var hasLeftOut = watermarks.Count == 0 && FoldedIncrements.LeaveOut(group, taken);
             if (taken.Count > 0) taken.AddRange(watermarks);
 
             // A hub logs all, because its peers hear of these rows by no copy.
             changed += CopyResolution.MergeAll(group, [.. taken], request.Via, fromOriginal: false, isLate: request.Sweep is null, findsSummed: !hasLeftOut);
             if (summed is var (row, united)) group.Replace(row, united);
-            LateIncrements.QuarantineMissing(group, filter, late);
+            LateWrites.QuarantineMissing(group, filter, late);
         }
 
         return new CommitResult.Applied(changed > 0);
@@ -179,8 +203,19 @@ internal static class EdgeResolution
     private static CopiedChange Adopted(CommitGroup group, NodeName via, in CopiedChange copied) =>
         Values.BlobValue.Files(copied.Change.Value) is null ? copied : copied with { Change = group.State.Blobs.Adopt(group, via, copied.Change) };
 
-    private static bool Leave(CommitGroup group, CommitRequest.FilteredRows request, in Change change, Stamp stamp, bool isRefusal)
+    /// <summary>Before a row leaves, an empty patch can name the edge's last write that the hub's row has.</summary>
+    private static bool IsReceipt(CommitGroup group, ImmutableArray<FilteredChange> changes, int index)
     {
+        if (index < 0 || index + 1 >= changes.Length || changes[index].Leaves || !changes[index + 1].Leaves) return false;
+        var (change, stamp) = changes[index].Copied;
+        var leaving = changes[index + 1].Copied.Change;
+        return stamp.Origin == group.State.Self && change is { Kind: ChangeKind.Patch, Value.Shape.Count: 0 }
+            && change.Key == leaving.Key && change.Table == leaving.Table;
+    }
+
+    private static bool Leave(CommitGroup group, CommitRequest.FilteredRows request, in CopiedChange leaving, bool isRefusal, double receipt)
+    {
+        var (change, stamp) = leaving;
         var filter = request.Filter;
         if (filter.Edge != group.State.Self) return false;
 
@@ -196,13 +231,13 @@ internal static class EdgeResolution
             && (decided.Origin != group.State.Self || stamp.Origin == group.State.Self);
         if (isBack && !(stamp.Origin == group.State.Self && current.Has(stamp))) return false;
 
-        var receipt = stamp.Origin == group.State.Self ? stamp.Version : 0;
+        if (stamp.Origin == group.State.Self) receipt = stamp.Version;
         if (GivenMarks.HasLocalWrite(group, row, request, receipt)) return false;
 
         // The hub has not had the change that gives the row away. It will speak again, and until then a copy may need the row to bring that change.
         var givenAway = GivenAwayAt(group, row, condition);
         if (givenAway > stamp) return false;
-        if (GivenMarks.AwaitsCopy(group, row, request.Via, receipt))
+        if (GivenMarks.AwaitsCopy(group, row, request.Via, receipt) || GivenMarks.AwaitsStream(group, row, receipt))
         {
             // A hub that has the write already does not name the row again, so only a copy from that hub can remove it.
             if (group.Positions.Copy?.Source != request.Via) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
@@ -234,7 +269,7 @@ internal static class EdgeResolution
 
         if (isEdge && AgreedGuard.HasLeftEdge(group, changes)) return [];
         if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
-        if (HubTakes(condition, table, before, changes, group.Now, isRow)) return changes;
+        if (HubTakes(condition, table, before, changes, group.Now, isRow)) return LateWrites.QuarantineBelowSum(group, table, before, changes) ? [] : changes;
 
         // A copy has brought these changes with their row, and they only wait for their time.
         if (changes.TrueForAll(copied => IsDeferred(group, copied))) return changes;
@@ -243,7 +278,8 @@ internal static class EdgeResolution
             // A copy to the edge passes over the stub below. Only the quarantine then tells it of a write that the vector does not have yet.
             var isAhead = isRow && copied.Stamp.Version > group.Positions.Through.GetValueOrDefault(via) && before?.Has(copied.Stamp) != true;
             var isMessage = copied.Change.Kind == ChangeKind.Message;
-            if (isMessage || isAhead || RowMerge.Apply(before, copied.Change, copied.Stamp, table.Expiry).Changed) EdgeRefusals.Add(group, filter, copied);
+            if (isMessage || isAhead || RowMerge.Apply(before, copied.Change, copied.Stamp, table.Expiry).Changed)
+                EdgeRefusals.Add(group, new EdgeRefusals.Refusal(filter, copied, IsPartOfRow: changes.Count > 1));
             if (!isMessage) LogRefusal(group, copied);
         }
 
@@ -276,29 +312,8 @@ internal static class EdgeResolution
     private static bool IsDeferred(CommitGroup group, CopiedChange copied) =>
         group.State.Quarantine.Transactions > 0 && group.Quarantine.Find(copied.Stamp, copied.Change.Table, copied.Change.Key) is (_, { ReleaseAt: not null });
 
-    /// <summary>Removes what a copy from an edge brings of a row that this hub has deleted and purged (rule 22).</summary>
-    private static void LeaveOutPurged(CommitGroup group, NodeName edge, List<CopiedChange> changes)
-    {
-        var positions = group.Positions;
-        if (changes.Count == 0 || positions.Copy is not { Purges: { } purges } copy || copy.Source != edge) return;
-        var isStale = purges.IsStale || positions.PeerIncarnations.GetValueOrDefault(edge, copy.SourceIncarnation) != copy.SourceIncarnation;
-        if (copy.IsResync && !isStale) return;
-
-        // An edge's rows may be older than any purge here, whatever its vector says.
-        if (PurgedRows.In(group, edge, copy with { Purges = purges with { IsStale = true } }, compared: null) is not { } purged) return;
-        var first = changes[0].Change;
-        var row = group.Find(group.State.FindRows(first.Table)!, first.Key);
-        changes.RemoveAll(copied => copied.Stamp.Origin != edge && purged.WouldResurrect(row, copied));
-
-        // The edge's own old writes may be ones that it has kept to itself, under another filter or before the row became its own.
-        var wasGiven = isStale && positions.Taken.GetValueOrDefault(edge, TableFilter.All).Allows(first.Table);
-        if (!wasGiven || changes.Count == 0 || !changes.TrueForAll(copied => purged.WouldResurrect(row, copied))) return;
-        LogRefusal(group, changes[^1]);
-        changes.Clear();
-    }
-
     /// <summary>The stream to the edge replaces the edge's row when it reads this entry.</summary>
-    private static void LogRefusal(CommitGroup group, in CopiedChange copied) =>
+    public static void LogRefusal(CommitGroup group, in CopiedChange copied) =>
         group.Log(copied.Stamp, RemoteResolution.Unordered, null, [TransactionChanges.Stub(copied.Change) with { Note = RowNote.Refusal }]);
 
     private static bool EdgeTakes(RowCondition condition, TableState table, Row? before, List<CopiedChange> changes)
@@ -310,43 +325,10 @@ internal static class EdgeResolution
         return now == Standing.Own || !after.HasValues || (before is not null && (now == Standing.Unknown || now == was));
     }
 
-    private static Row Merged(TableState table, Row? before, List<CopiedChange> changes) =>
+    public static Row Merged(TableState table, Row? before, List<CopiedChange> changes) =>
         changes.Aggregate(before, (row, copied) => RowMerge.Apply(row, copied.Change, copied.Stamp, table.Expiry).Row)!;
 
     /// <summary>An expired row is nobody's. Only a put may take its key, because a patch would bring the other's values back.</summary>
     private static bool ReplacesExpired(in CopiedChange copied, Row row, double now) =>
         copied.Change.Kind == ChangeKind.Put && copied.Stamp > row.Latest && row.ExpiresAt <= Math.Min(copied.Stamp.Version, now);
-
-    /// <summary>
-    /// The two nodes settle in their own time, so a row may bring an addition that the value here holds already (rule 33). That is not so if the row also
-    /// brings a newer value to add to. A row without a base knows what it holds by its stamps.
-    /// </summary>
-    /// <returns>Whether any were left out. Among the rest, a new increment of the same amount would pass for the folded one.</returns>
-    private static bool LeaveOutAddedUp(CommitGroup group, List<CopiedChange> changes)
-    {
-        if (!changes.Exists(IsSettled)) return false;
-        var table = group.State.FindRows(changes[0].Change.Table)!;
-        if (group.Find(table, changes[0].Change.Key) is not { Current: { Alive: true } own } row || CounterWatermarks.Has(own)) return false;
-        var theirs = Merged(table, null, changes);
-        var summed = SettledSums.SummedHere(row, [.. changes]) ?? [];
-        return changes.RemoveAll(copied => summed.Contains(copied.Stamp) || (IsSettled(copied) && AddsToOwnValue(copied.Change) && !ListsOlder(copied))) > 0;
-
-        // Increments are folded oldest first.
-        bool ListsOlder(CopiedChange copied) => own.OpenAdds.Any(add => add.Stamp < copied.Stamp && copied.Change.Value.Shape.IndexOf(add.Name) >= 0);
-
-        bool IsSettled(CopiedChange copied) =>
-            copied.Change.Kind == ChangeKind.Patch && copied.Stamp.Version <= group.Positions.SettledTo && Counter.HasAdd(copied.Change.Value)
-            && !CounterRuns.AreIn(copied.Change.Value);
-
-        bool AddsToOwnValue(in Change patch)
-        {
-            for (var reader = new Values.RecordReader(patch.Value); reader.MoveNext();)
-            {
-                if (Counter.TryReadAdd(reader.Value, out _) && new AttributeStamps(own, 1).Of(reader.Name) >= new AttributeStamps(theirs, 1).Of(reader.Name))
-                    return true;
-            }
-
-            return false;
-        }
-    }
 }

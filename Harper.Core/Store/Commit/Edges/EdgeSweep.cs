@@ -24,26 +24,61 @@ internal static class EdgeSweep
         var isAhead = range is { UpTo: null, Ends: false };
         RemoveTombstonesOfLostWrites(group, table, request, sweep);
         var removed = RemoveDeletedValues(group, table, request, sweep);
+        if (DefersLostWrites(group, sweep)) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
         foreach (var key in KeysOf(group, table, range, isAhead ? AheadAtOnce : int.MaxValue).Where(key => !listed.Contains(key)).ToList())
         {
             if (group.Find(table, key) is not { Current: { HasValues: true } current } row) continue;
-            if (!IsKnown(group, request, sweep, row))
+            var isKnown = IsKnown(group, request, sweep, row);
+            if (!isAhead && RepairedRows.QuarantineOnEdge(group, request, sweep, row, isKnown))
+            {
+                removed++;
+                continue;
+            }
+
+            if (!isKnown)
             {
                 if (current.Stamps.Any(sweep.IsDeferred)) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
                 continue;
             }
 
             if (isAhead && request.Filter.Down[range.Table].Matches(current)) continue;
-            if (GivenMarks.HasLocalWrite(group, row, request, sweep.Receipts.GetValueOrDefault(key))) continue;
+            var receipt = sweep.Receipts.GetValueOrDefault(key);
+            if (GivenMarks.HasLocalWrite(group, row, request, receipt)) continue;
+            if (GivenMarks.AwaitsStream(group, row, receipt, sweep.Vector.GetValueOrDefault(group.State.Self))) continue;
+            if (HasWriteBelowLostOnes(group, request, current, receipt))
+            {
+                group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
+                continue;
+            }
 
             // A Raft commit that the edge lacks may have removed the row, so reads must wait for that.
             var origin = current.Latest.Origin;
             if (AgreedOrigin.Is(origin)) RemoteResolution.Saw(group, new Stamp(sweep.Vector.GetValueOrDefault(origin), origin));
+            RepairedRows.QuarantineIfLostByHub(group, request, sweep, row, isRemoved: _ => true);
             EdgeResolution.Drop(group, row, EdgeResolution.GivenAwayAt(group, row, request.Filter.Down[range.Table]));
             removed++;
         }
 
         return removed;
+    }
+
+    /// <summary>The hub's vector passes over such a write, so the hub lacks it until it has confirmed this edge's copy after the recovery.</summary>
+    private static bool HasWriteBelowLostOnes(CommitGroup group, CommitRequest.FilteredRows request, Row row, double receipt)
+    {
+        var (positions, self) = (group.Positions, group.State.Self);
+        var lostUpTo = positions.Floor.GetValueOrDefault(self);
+        if (lostUpTo <= positions.TrimmedTo || positions.Confirmed.GetValueOrDefault(request.Via) > lostUpTo) return false;
+        var sinceStart = positions.Skipped?.Before ?? double.PositiveInfinity;
+        return row.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > receipt && stamp.Version >= sinceStart && stamp.Version <= lostUpTo
+            && PositionResolution.Wrote(group, stamp.Version));
+    }
+
+    /// <summary>The hub's stream does not bring an edge the rows that it has created, so only a later copy can return those that it has lost.</summary>
+    private static bool DefersLostWrites(CommitGroup group, RowSweep sweep)
+    {
+        var self = group.State.Self;
+        var lostUpTo = Math.Min(group.Positions.Floor.GetValueOrDefault(self), sweep.Received.GetValueOrDefault(self));
+        return sweep.IsDeferred(new Stamp(lostUpTo, self));
     }
 
     /// <summary>
@@ -74,6 +109,7 @@ internal static class EdgeSweep
         {
             if (EdgeResolution.IsOfSpreadTable(group, first)) break;
             if (group.Find(table, first.Key) is not { Current: { Alive: true } current } row || !WasDeleted(current.Base)) continue;
+            RepairedRows.QuarantineIfLostByHub(group, request, sweep, row, WasDeleted);
             var kept = RowChanges.Of(table.Name, row.Key, current).Where(each => !WasDeleted(each.Stamp));
             group.Replace(row, kept.Aggregate((Row?)null, (rest, each) => RowMerge.Apply(rest, each.Change, each.Stamp, table.Expiry).Row));
             group.State.NoteUnlogged(table.Name);
@@ -111,6 +147,10 @@ internal static class EdgeSweep
         var isGiven = sweep.IsGiven && request.Filter.ConditionOf(sweep.Range.Table, toEdge: false)?.Matches(row) != false;
         var givenTo = Math.Max(GivenMarks.Of(group.State.Store, pending.Table.Id, key), group.Positions.GivenWhole.Of(request.Via, sweep.Range.Table));
         var own = isGiven ? sweep.TakenUpTo : Math.Min(sweep.TakenUpTo, givenTo);
+
+        // After a rollback, the hub's vector comes from lost writes. If the clock was ahead then, it also passes over those that were made since.
+        if (PeerMarks.RecoversOwn(group.Positions, group.State.Self))
+            own = Math.Min(own, group.Positions.SetBackAt ?? group.Positions.Confirmed.GetValueOrDefault(request.Via));
         own = Math.Max(Math.Min(own, sweep.Vector.GetValueOrDefault(group.State.Self)), sweep.Receipts.GetValueOrDefault(key));
 
         // No hub will speak again of a row that is another's under the present filter, and what came from some hub is safe there.

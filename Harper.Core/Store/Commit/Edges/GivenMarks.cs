@@ -7,6 +7,7 @@ using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
+using Harper.Core.TransactionLog;
 
 namespace Harper.Core.Edges;
 
@@ -32,7 +33,11 @@ internal static class GivenMarks
     /// <summary>Whether the edge gives its write with this stamp to its hubs. A write of this group has no mark yet.</summary>
     public static bool Reaches(CommitGroup group, PendingRow row, Stamp stamp) => Of(group.State.Store, row.Table.Id, row.Key) >= stamp.Version
         || (row.Changed && group.Logged.Any(entry => entry.Stamp == stamp && entry.Changes.Any(logged => logged.Change.Key == row.Key
-            && logged.Change.Table == row.Table.Name && logged.Note is { } note && (double.IsNaN(entry.Previous) || note.Kind.HasFlag(RowNoteKind.Given)))));
+            && logged.Change.Table == row.Table.Name && IsGiven(entry, logged))));
+
+    /// <summary>For a change of this edge in its log. One that is out of order has come back from a hub.</summary>
+    public static bool IsGiven(LoggedTransaction entry, in LoggedChange logged) =>
+        logged.Note is { } note && (double.IsNaN(entry.Previous) || note.Kind.HasFlag(RowNoteKind.Given));
 
     /// <summary>
     /// Whether this edge has moved the row out of its filter, and has given all its writes to it. A hub is about to remove such a row, so the next write
@@ -47,7 +52,7 @@ internal static class GivenMarks
             if (before is null || filter.ConditionOf(table, toEdge: true) is not { } condition) continue;
             var isMovedOut = condition.StandingOf(before) == Standing.Foreign && condition.DecidedBy(before).Origin == self;
             var isCopied = group.Positions.Taken.GetValueOrDefault(hub)?.Allows(table) != false;
-            if (isMovedOut && isCopied) return Reaches(group, row, LastWriteOf(self, before));
+            if (isMovedOut && isCopied) return Reaches(group, row, before.LastWriteOf(self));
         }
 
         return false;
@@ -65,11 +70,11 @@ internal static class GivenMarks
 
         // No receipt names a settled increment, so one counts only where a row that the edge receives can have writes that it does not send.
         var sendsWhatItReceives = !isWithheld && request.Filter.Down[table].IsSame(sent);
-        var last = sendsWhatItReceives ? LastWriteOf(self, current) : LastWriteOrIncrementOf(self, current);
+        var last = sendsWhatItReceives ? current.LastWriteOf(self) : LastWriteOrIncrementOf(self, current);
         if (last.Version <= Math.Max(receipt, givenWhole.Of(request.Via, table))) return false;
         if (isWithheld || sent is null) return true;
         if (Reaches(group, row, last)) return false;
-        return !sent.Matches(current) || (!sendsWhatItReceives && HubMadeItMatch(group, table, sent, current, last));
+        return !sent.Matches(current) || (!sendsWhatItReceives && HubMadeItMatch(group, row, sent, current, last));
     }
 
     /// <summary>Whether the row has a write that no stream will send. Only a full copy to the hub brings it there, and that copy reads the row.</summary>
@@ -79,7 +84,7 @@ internal static class GivenMarks
         if (row.Current is not { HasValues: true } current) return false;
         var (self, table, positions) = (group.State.Self, row.Table.Name, group.Positions);
         var atHub = Math.Max(receipt, positions.GivenWhole.Of(hub, table));
-        var last = LastWriteOf(self, current);
+        var last = current.LastWriteOf(self);
         if (last.Version <= atHub) return false;
 
         // The former filter may have withheld a write, and the hub's vector has passed over it since. The mark only tells of the last write.
@@ -87,10 +92,40 @@ internal static class GivenMarks
         var hasEarlierWrite = current.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > atHub && stamp < last);
         if (owesTable && (hasEarlierWrite || !Reaches(group, row, last))) return true;
 
-        var confirmed = positions.RowFilters.Keys.Select(peer => positions.Confirmed.GetValueOrDefault(peer)).Append(atHub).Max();
+        var confirmed = Math.Max(atHub, ConfirmedByAnyHub(positions));
         var floor = positions.Floor.GetValueOrDefault(self);
         return current.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > confirmed && stamp.Version <= floor);
     }
+
+    /// <summary>Whether the stream may still have to read the row, because it sends withheld writes together with a later one.</summary>
+    /// <param name="receipt">The version of a write to this row that the hub has named; 0: it has named none.</param>
+    /// <param name="received">The hub has received this edge's stream up to this version; 0: unknown.</param>
+    public static bool AwaitsStream(CommitGroup group, PendingRow row, double receipt, double received = 0)
+    {
+        if (row.Current is not { HasValues: true } current || !SendsLess(group, row.Table.Name)) return false;
+        var self = group.State.Self;
+
+        // A hub may have overwritten the marked write, and a write of this group has no mark yet.
+        var last = Math.Max(Of(group.State.Store, row.Table.Id, row.Key), current.LastWriteOf(self).Version);
+        if (last <= Math.Max(received, ConfirmedByAnyHub(group.Positions))) return false;
+        return current.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > receipt && stamp.Version < last);
+    }
+
+    /// <summary>Whether the row may have an increment that no hub has received. Once folded, it could be neither sent nor quarantined by itself.</summary>
+    public static bool HasUnsentIncrement(CommitGroup group, PendingRow row)
+    {
+        var self = group.State.Self;
+
+        // Only the replicas of a sharded table make sums, so they have the increments in one.
+        if (row.Current is not { Exists: true } current || !current.OpenAdds.Any(add => add.Stamp.Origin == self && !add.IsSum)) return false;
+        if (!SendsLess(group, row.Table.Name)) return false;
+        var mark = Of(group.State.Store, row.Table.Id, row.Key);
+        return mark < current.LastWriteOf(self).Version || mark > ConfirmedByAnyHub(group.Positions);
+    }
+
+    /// <summary>The version up to which at least one hub has confirmed this edge's stream.</summary>
+    public static double ConfirmedByAnyHub(ReplicationPositions positions) =>
+        positions.RowFilters.Keys.Select(hub => positions.Confirmed.GetValueOrDefault(hub)).DefaultIfEmpty().Max();
 
     /// <summary>Whether the edge sends a write to a row whose earlier write it has not sent. The new mark would hide that one, so both must be sent.</summary>
     public static bool FollowsUnsentWrite(CommitGroup group, PendingRow row, Row? before, Stamp stamp)
@@ -103,7 +138,7 @@ internal static class GivenMarks
             if (filter.ConditionOf(table, toEdge: false) is not { } sent || filter.ConditionOf(table, toEdge: true) is not { } received) continue;
             if (received.IsSame(sent) || !sent.Matches(before)) continue;
             var last = LastWriteOrIncrementOf(self, before);
-            return last < stamp && HubMadeItMatch(group, table, sent, before, last) && !Reaches(group, row, last);
+            return last < stamp && HubMadeItMatch(group, row, sent, before, last) && !Reaches(group, row, last);
         }
 
         return false;
@@ -129,17 +164,22 @@ internal static class GivenMarks
     }
 
     /// <summary>A copy gives a matching row without marking it. But no copy follows when a hub's change makes the row match.</summary>
-    private static bool HubMadeItMatch(CommitGroup group, TableName table, RowCondition sent, Row row, Stamp lastWrite)
+    private static bool HubMadeItMatch(CommitGroup group, PendingRow pending, RowCondition sent, Row row, Stamp lastWrite)
     {
-        var edgeSince = group.Positions.GivenWhole.Of(group.State.Self, table);
+        var edgeSince = group.Positions.GivenWhole.Of(group.State.Self, pending.Table.Name);
         var isWrittenAsEdge = edgeSince > 0 && lastWrite.Version >= edgeSince;
-        return isWrittenAsEdge && sent.DecidedBy(row).Origin != group.State.Self;
+        var decided = sent.DecidedBy(row);
+
+        // One hub can also bring back a sent write of this edge that another hub had rejected and removed.
+        return isWrittenAsEdge && (decided.Origin != group.State.Self || (decided < lastWrite && Reaches(group, pending, decided)));
     }
 
-    private static Stamp LastWriteOf(NodeName node, Row row) => row.Stamps.Where(stamp => stamp.Origin == node).DefaultIfEmpty().Max();
+    /// <summary>Whether this node is an edge that can withhold writes to rows which it receives.</summary>
+    public static bool SendsLess(CommitGroup group, TableName table) =>
+        group.Positions.RowFilters.Values.Any(filter => filter.Edge == group.State.Self && filter.SendsLess(table));
 
     private static Stamp LastWriteOrIncrementOf(NodeName node, Row row) =>
-        row.Adds.Select(add => add.Stamp).Where(stamp => stamp.Origin == node).Append(LastWriteOf(node, row)).Max();
+        row.Adds.Select(add => add.Stamp).Where(stamp => stamp.Origin == node).Append(row.LastWriteOf(node)).Max();
 
     private static double VersionIn(ByteBuilder mark) => mark.Length == sizeof(double) ? new ByteParser(mark.Written).Double() : 0;
 

@@ -36,6 +36,13 @@ internal static class HubFollowing
     {
         if (!group.Positions.ReceivesFilteredRows) return;
 
+        if (RepairedRows.ChecksAllRows(group.Positions, request.Cursor)) group.Positions = group.Positions with { AcceptedDamageUpTo = 0 };
+        if (RepairedRows.LossCheckedBy(group.Positions, request.Cursor) is > 0 and var loss)
+        {
+            var hub = request.Cursor.Source;
+            group.Positions = With(group.Positions, hub, group.Positions.Hubs.GetValueOrDefault(hub) with { CheckedLossUpTo = loss });
+        }
+
         // For position 0, which means unknown, the hub would trust its stored acknowledgement. Position 1 is before everything.
         if (request.Cursor.StartPosition == 0) OnApplied(group, new HubPosition(request.Cursor.Source, 1));
         foreach (var (origin, version) in request.Cursor.Vector.Concat(request.Rest?.Vector ?? []))

@@ -17,7 +17,7 @@ internal static class TrimmedWrites
     {
         var positions = group.Positions;
         if (!positions.ReceivesFilteredRows) return double.PositiveInfinity;
-        var confirmed = positions.RowFilters.Keys.Max(hub => positions.Confirmed.GetValueOrDefault(hub));
+        var confirmed = GivenMarks.ConfirmedByAnyHub(positions);
 
         // A repair forgets the confirmations, and raises the floor above the entries that they covered.
         var floor = positions.Floor.GetValueOrDefault(group.State.Self);
@@ -36,12 +36,11 @@ internal static class TrimmedWrites
             if (group.State.FindRows(logged.Change.Table, entry.Stamp.Version) is not { } table) continue;
 
             // An increment that was summed early has left no stamp, so it would seem to be missing.
-            var row = group.Find(table, logged.Change.Key).Current;
-            if (row is not null && Counter.IsFull(row)) continue;
+            var row = group.Find(table, logged.Change.Key);
+            if (row.Current is { } current && Counter.IsFull(current)) continue;
 
             // The row may have entered the filter again, without the write.
-            if (RowMerge.Apply(row, table.Present(logged.Change), entry.Stamp, table.Expiry).Changed)
-                QuarantineResolution.SetDoubtedAside(group, new CopiedChange(logged.Change, entry.Stamp), group.State.Self, Reason);
+            DoubtedChanges.SetAsideIfMissing(group, row, new CopiedChange(logged.Change, entry.Stamp), group.State.Self, Reason);
         }
     }
 }

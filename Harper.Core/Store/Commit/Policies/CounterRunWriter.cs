@@ -38,7 +38,7 @@ internal sealed class CounterRunWriter
         foreach (var (row, first) in group.Scratch.Pins.ToList())
         {
             // The assignment may have been rolled back or overwritten since.
-            if (row.Table.IsDropped || row.Current is not { } current || !current.Adds.Contains(first)) continue;
+            if (row.Table.IsDropped || row.Current is not { } current || !NeedsPin(current, first)) continue;
             if (!WritesRuns(group, row.Table)) continue;
             var stamp = new Stamp(group.NextVersion, group.State.Self);
             _lastWritten = stamp.Version;
@@ -62,6 +62,9 @@ internal sealed class CounterRunWriter
             if (!WritesRuns(group, row.Table)) continue;
             var hot = row.Table.Definition.HasLocalConstraints ? HotIncrementsOfLocalConstraints : group.State.Settings.HotIncrements;
             if (current.Adds.Length < hot && !CounterRuns.AreIn(current.Adds)) continue;
+
+            // A hub gets only the ends of a withheld run, and the edge cannot split it for a delayed write once the row has left.
+            if (current.Adds.Length < CounterRuns.HotIncrements && Edges.GivenMarks.SendsLess(group, row.Table.Name)) continue;
             var patch = new RowOverlay(changes[i].Value);
             for (var reader = new RecordReader(changes[i].Value); reader.MoveNext();)
             {
@@ -88,6 +91,10 @@ internal sealed class CounterRunWriter
             if (spansChange && new AttributeStamps(merged, 1).Of(add.Name) == stamp) Split(group, row, add, stamp);
         }
     }
+
+    /// <summary>A copy may have filled in the amount of the increment since the split, so the entries need not be equal.</summary>
+    private static bool NeedsPin(Row row, CounterAdd first) =>
+        row.Adds.Any(add => add is { IsTrace: false, IsPinned: false } && add.Stamp == first.Stamp && CounterRuns.AreSame(add, first));
 
     /// <summary>An assignment has removed the beginning of a run, so the run's first increment after it becomes the new beginning.</summary>
     private static void Split(CommitGroup group, PendingRow row, CounterAdd listed, Stamp assignment)

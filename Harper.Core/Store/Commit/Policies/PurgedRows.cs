@@ -22,7 +22,14 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
         {
             // With resync_database, an operator says that this node is the one that has lost rows.
             var isStale = copy.Purges is { IsStale: true } || PurgeState.IsRolledBack(group.Positions, source, copy.Vector);
-            return copy.IsResync && !isStale ? null : new(group, isStale);
+            if (copy.IsResync && !isStale) return null;
+
+            // A new member may have its rows from a node that has not noticed its rollback yet.
+            var isNewMember = copy.Purges is not null && !group.Positions.Confirmed.ContainsKey(source);
+
+            // If this node has inherited its purges, it has no acknowledgement that would prove the source's rollback.
+            var isBehind = copy.Purges is not null && PurgeState.LacksPurged(group.Positions, copy.Vector);
+            return new(group, isStale || isNewMember || isBehind);
         }
 
         // A peer leaves out the origins for which it cannot vouch, so those do not count as behind.

@@ -28,6 +28,12 @@ internal abstract class RowRules
     /// </summary>
     public virtual bool GetsEchoes => false;
 
+    /// <summary>Whether every node that receives a change stores its whole row, and folds its counters by itself.</summary>
+    public virtual bool StoresWholeRows => false;
+
+    /// <summary>Whether this node leaves watermarks when it folds the table's counters (rule 4).</summary>
+    public virtual bool KeepsWatermarks(CommitGroup group, TableState table) => false;
+
     /// <summary>Whether a write can send its record to other nodes, so that this one misses later changes of the key.</summary>
     public virtual bool MovesRecords(TableDefinition table) => false;
 
@@ -99,15 +105,19 @@ internal abstract class RowRules
     protected static IEnumerable<(PendingRow Row, Row Current)> DueToSettle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
         var isOfEdge = group.Positions.RowFilters.Values.Any(filter => filter.Edge == group.State.Self && filter.Down.ContainsKey(table.Name));
-
-        // The hub may yet send the base of a row, and a sum without that base would pass for a later patch.
-        Predicate<Keys.RecordKey>? waits = isOfEdge ? key => group.Find(table, key).Current is { Alive: false } row
-            && (row.Exists || (row.Base == default && DeviceEdit.IsVoid(row))) : null;
+        Predicate<Keys.RecordKey>? waits = isOfEdge ? key => WaitsOnEdge(group, group.Find(table, key)) : null;
         foreach (var key in MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, quietTo, most, waits))
         {
             var row = group.Find(table, key);
             if (row.Current is { } current && IndexWriting.SettleTime(current) <= (current.IsEvicted ? quietTo : upTo)) yield return (row, current);
         }
+    }
+
+    private static bool WaitsOnEdge(CommitGroup group, PendingRow row)
+    {
+        // The hub may yet send the base of a row, and a sum without that base would pass for a later patch.
+        var lacksBase = row.Current is { Alive: false } current && (current.Exists || (current.Base == default && DeviceEdit.IsVoid(current)));
+        return lacksBase || Edges.GivenMarks.HasUnsentIncrement(group, row);
     }
 
     /// <summary>What settling leaves of a row without a record.</summary>

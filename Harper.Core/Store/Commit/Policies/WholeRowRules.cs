@@ -12,6 +12,8 @@ internal sealed class WholeRowRules : RowRules
 {
     public static readonly WholeRowRules Instance = new();
 
+    public override bool StoresWholeRows => true;
+
     public override byte FormatOf(TableDefinition table) => MetaKeys.Format;
 
     public override EncodedRecord WithWish(CommitGroup group, in EncodedRecord record, Placement wish, in EncodedRecord stored) =>
@@ -30,6 +32,7 @@ internal sealed class WholeRowRules : RowRules
             if (change.Kind == ChangeKind.Put) stamp = MergedRows.StampOfPut(current, stamp);
         }
 
+        if (change.Kind == ChangeKind.Put && row.Current?.Base == stamp && Edges.LateWrites.CompletePut(group, row, change)) return true;
         return Keep(group, row, RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: false), change, stamp);
     }
 
@@ -37,7 +40,7 @@ internal sealed class WholeRowRules : RowRules
 
     public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
-        var (settled, isTraced) = (0L, !group.Positions.CopiedTo.IsEmpty);
+        var (settled, isTraced, keepsWatermarks) = (0L, !group.Positions.CopiedTo.IsEmpty, KeepsWatermarks(group, table));
         foreach (var (row, current) in DueToSettle(group, table, upTo, quietTo, most))
         {
             Settled(group, row, current.Exists ? Folded(current) : Remains(group, current));
@@ -46,14 +49,17 @@ internal sealed class WholeRowRules : RowRules
 
         return settled;
 
-        // The increments of a Harper node arrive in any order, so no watermark could describe them.
-        Row Folded(Row row) => table.Definition.HasLocalConstraints ? CounterWatermarks.Settle(row, upTo)
+        Row Folded(Row row) => keepsWatermarks ? CounterWatermarks.Settle(row, upTo)
             : isTraced ? Counter.SettleWithTraces(row, upTo)
-            : IsBesideOriginals(group) ? Counter.Settle(row, upTo)
-            : CounterWatermarks.Settle(row, upTo);
+            : Counter.Settle(row, upTo);
     }
 
+    /// <summary>The increments of a Harper node arrive in any order, so no watermark could describe them.</summary>
+    public override bool KeepsWatermarks(CommitGroup group, TableState table) => table.Definition.HasLocalConstraints || !IsInMixedCluster(group);
+
     public override ulong? FingerprintOf(Row row) => null;
+
+    public static bool IsInMixedCluster(CommitGroup group) => !group.Positions.CopiedTo.IsEmpty || IsBesideOriginals(group);
 
     private static bool IsBesideOriginals(CommitGroup group) => !group.Positions.Cursors.IsEmpty || OriginalCopies.Runs(group.Positions);
 }

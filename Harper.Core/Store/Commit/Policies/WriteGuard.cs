@@ -37,8 +37,8 @@ internal abstract class WriteGuard
     {
     }
 
-    /// <summary>Whether the nodes that store the row now may get the value of a change that it has superseded (rule 9).</summary>
-    public virtual bool MayForwardSuperseded(PendingRow row, in Change change, Stamp stamp) => true;
+    /// <summary>Whether the log may keep the value of a change that the row has superseded, for other nodes (rule 9).</summary>
+    public virtual bool MayForwardSuperseded(PendingRow row, in Change change) => true;
 
     /// <summary>Sees a transaction of another node that has changed something.</summary>
     public virtual void OnMerged(CommitGroup group, TransactionChanges changes, Stamp stamp)

@@ -22,7 +22,9 @@ internal static class QuarantineResolution
     {
         var transaction = request.Transaction;
         var reason = request.Reason;
-        if (!request.Copied && !request.FromOriginal && IsFullFor(group, transaction))
+
+        // No copy would bring the share of a routed table, so it stays with its sender while the quarantine has no room.
+        if (!request.Copied && !request.FromOriginal && IsFull(group) && ShareTracking.HasShare(group, transaction))
             return new CommitResult.Rejected(CommitRejection.Overloaded, $"{reason}, and the quarantine is full: see 'get_quarantine' and 'clear_quarantine'");
         if (request.BlobFiles is { Count: > 0 })
             transaction = transaction with { Changes = [.. transaction.Changes.Select(change => group.State.Blobs.Adopt(group, request.Via, change))] };
@@ -41,9 +43,6 @@ internal static class QuarantineResolution
         RemoteResolution.MoveCursor(group, request.Via, request.IssuerPosition);
         return new CommitResult.Applied(true);
     }
-
-    /// <summary>No copy would bring the share of a routed table, so it stays with its sender while the quarantine has no room.</summary>
-    private static bool IsFullFor(CommitGroup group, Transaction transaction) => IsFull(group) && ShareTracking.HasShare(group, transaction);
 
     public static bool IsFull(CommitGroup group) => group.State.Quarantine.Bytes >= group.State.Settings.MaxQuarantineBytes;
 
@@ -151,10 +150,11 @@ internal static class QuarantineResolution
     }
 
     /// <summary>Keeps one change that may have been applied before. Its key differs from that of a refused change, which counts as not applied.</summary>
-    public static void SetDoubtedAside(CommitGroup group, in CopiedChange copied, NodeName source, string reason)
+    /// <param name="staysWhole">The change keeps its value in a full quarantine, because the caller refuses the next request instead.</param>
+    public static void SetDoubtedAside(CommitGroup group, in CopiedChange copied, NodeName source, string reason, bool staysWhole = false)
     {
         var entry = new QuarantinedTransaction(new Transaction(copied.Stamp, null, [copied.Change]), source, reason, group.Now, null);
-        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), DoubtedKeyOf(copied.Change));
+        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), DoubtedKeyOf(copied.Change), staysWhole);
     }
 
     /// <summary>Takes back <see cref="SetDoubtedAside"/>, also where a copy has brought the entry.</summary>
@@ -262,7 +262,10 @@ internal static class QuarantineResolution
         Edges.HubFollowing.OnReleased(group, transaction);
         if (!stored.Copied)
         {
-            RemoteResolution.Apply(group, transaction, stored.Previous);
+            // The vector passed the transaction when it was deferred. If a repair has reset the vector since, the earlier changes may be missing.
+            var isInVector = transaction.Stamp.Version <= group.Positions.Through.GetValueOrDefault(transaction.Stamp.Origin);
+            transaction = Edges.EdgeResolution.WithoutRemovedRows(group, stored.Entry.Via, transaction);
+            RemoteResolution.Apply(group, transaction, isInVector ? stored.Previous : RemoteResolution.Unordered);
             return;
         }
 
@@ -273,7 +276,7 @@ internal static class QuarantineResolution
     /// Stores the transaction. If the quarantine is full, stores only the names of the tables that must be copied. A deferred transaction and the
     /// share of a routed table stay whole, because the next one is refused instead. Returns false when there was an entry already.
     /// </summary>
-    private static bool Put(CommitGroup group, StoredQuarantine stored, Keys.RecordKey? place)
+    private static bool Put(CommitGroup group, StoredQuarantine stored, Keys.RecordKey? place, bool staysWhole = false)
     {
         if (place is null && stored.Entry.ReleaseAt is not null && FindDeferred(group, stored.Entry.Transaction.Stamp) is { } deferred)
             stored = Merged(deferred, stored);
@@ -282,7 +285,7 @@ internal static class QuarantineResolution
         var value = new ByteBuilder(1024);
         QuarantineCodec.Write(value, stored);
         var isShare = ShareTracking.HasShare(group, stored.Entry.Transaction);
-        var staysWhole = stored.Entry.ReleaseAt is not null || (isShare && !IsFull(group));
+        staysWhole |= stored.Entry.ReleaseAt is not null || (isShare && !IsFull(group));
         group.MustSync |= isShare;
         if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes && !staysWhole)
             QuarantineCodec.Write(value.Clear(), stored = WithoutBytes(stored));

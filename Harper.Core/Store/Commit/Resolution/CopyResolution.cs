@@ -18,11 +18,13 @@ internal static class CopyResolution
     public static CommitResult Resolve(CommitGroup group, CommitRequest.CopyChunk request)
     {
         if (TableRenames.RefuseOutdated(group, request.Cursor) is { } outdated) return outdated;
+        if (DeferredTables.RefuseEarly(group, request.Cursor.EdgeVector, request.Changes) is { } early) return early;
         request = KeptProperties.TakeFrom(group, request);
         NoteMissingRows(group, request);
         if (request.IsStart)
         {
             group.Positions = group.Positions with { Rest = CopyRemainders.OnCopyStart(group.Positions, group.State.Self) };
+            group.Positions = PurgeState.AfterAbandonedCopy(group.Positions, request.Cursor, group.Head);
             Edges.HubFollowing.OnCopyStart(group, request.Cursor);
         }
 
@@ -31,8 +33,8 @@ internal static class CopyResolution
         // The copy before this one was cut, and may have had another source.
         if (request is { Changes.IsEmpty: true, Cursor.Rows: 0 } && group.Positions.CopiedUpTo > 0) OriginalCopies.ChangedAny(group);
         var rows = request.Changes.RemoveAll(copied => IsOfFormerLife(group, copied, request.AskedAt));
-        if (request.Cursor.EdgeVector is { } edge)
-            rows = rows.RemoveAll(copied => Agreement.AgreedOrigin.Is(copied.Stamp.Origin) && !AgreedGuard.TakesFromEdge(group, edge, copied.Change.Table));
+        if (request.Cursor.SourceLacks == MissingCause.Join && group.Positions.Missing is null) rows = WithoutPartialCommits(rows, request.Cursor);
+        if (request.Cursor.EdgeVector is { } edge) rows = rows.RemoveAll(copied => !AgreedGuard.TakesFromEdge(group, edge, copied));
         var summed = request.Cursor.SourceIncarnation == Incarnations.OfOriginal ? [] : CopiedSums.In(group, rows);
         var isOriginal = request.Cursor.SourceIncarnation == Incarnations.OfOriginal;
         var changed = MergeAll(group, rows, request.Cursor.Source, isOriginal, copy: request.Cursor);
@@ -40,6 +42,13 @@ internal static class CopyResolution
         var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
         return new CommitResult.Applied(changed > 0);
+    }
+
+    /// <summary>A joining source may have only some rows of a Raft commit, and no vector that would make reads wait for the others.</summary>
+    private static ImmutableArray<CopiedChange> WithoutPartialCommits(ImmutableArray<CopiedChange> rows, CopyCursor copy)
+    {
+        var latestCommit = Agreement.AgreedOrigin.LatestIn(copy.Vector);
+        return rows.RemoveAll(copied => Agreement.AgreedOrigin.Is(copied.Stamp.Origin) && copied.Stamp.Version > latestCommit);
     }
 
     /// <summary>The system database is never held back, because a node needs it to find its sources.</summary>
@@ -200,12 +209,14 @@ internal static class CopyResolution
                     {
                         if (copy is not null) SettledSums.RemoveSummed(group, row, ofRow, copy);
                         if (copy is not null && SettledSums.Take(group, row, ofRow, copy, mayGoOn: i + ofRow.Length == changes.Length)) changed++;
+                        else if (SettledSums.HasFoldedNone(group, row, ofRow)) merging.Own = null;
                         else if (findsSummed) summed = SettledSums.SummedHere(row, ofRow);
                     }
 
                     var isChanged = fromOriginal
                         ? Merge(group, row, WithTimeOfItsVersion(row, copied), out wasHere, isLate, mayCross)
                         : Heal(group, row, merging.Own, copied, changes.AsSpan()[i..], compared, out wasHere, isLate);
+                    if (isChanged && copy is not null) Edges.RepairedRows.OnCopied(group, copied);
                     if (isChanged && stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(stamp.Version);
 
                     // An original copies rows under its own name, so a write of this node may come back as one that was never here.
@@ -247,8 +258,8 @@ internal static class CopyResolution
     }
 
     /// <summary>
-    /// When this node's clock allows the first of these changes (rule 8). A copied put lacks the columns that its patches set, so in a SQL table
-    /// it waits for them, or the row would show NULL in those columns.
+    /// When this node's clock allows the first of these changes (rule 8). A copied put lacks the columns that its patches set, so it waits for them
+    /// if it would show NULL in a SQL table, or remove values from a stored row.
     /// </summary>
     private static double DueTime(CommitGroup group, ReadOnlySpan<CopiedChange> changes)
     {
@@ -258,8 +269,10 @@ internal static class CopyResolution
 
         var ofRow = ofChange;
         foreach (ref readonly var copied in changes) ofRow = Math.Max(ofRow, copied.Stamp.Version - aheadMs);
-        if (ofRow <= group.Now || group.State.Tables.GetValueOrDefault(first.Change.Table) is not { Definition.Declaration: not null } table) return ofChange;
-        return group.Find(table, first.Change.Key).Current?.Base >= first.Stamp ? ofChange : ofRow;
+        if (ofRow <= group.Now || group.State.Tables.GetValueOrDefault(first.Change.Table) is not { } table) return ofChange;
+        var current = group.Find(table, first.Change.Key).Current;
+        if (table.Definition.Declaration is null && current is not { HasValues: true }) return ofChange;
+        return current?.Base >= first.Stamp ? ofChange : ofRow;
     }
 
     /// <summary>
@@ -277,6 +290,9 @@ internal static class CopyResolution
     public static void Merge(CommitGroup group, in CopiedChange copied)
     {
         if (TableChanges.FindOrMake(group, copied.Change.Table) is not { } table) return;
+
+        // The table may have been dropped and created again while the row waited.
+        if (table.Definition.Declaration is not null && copied.Stamp.Version < table.Definition.Began) return;
         var row = group.Find(table, copied.Change.Key);
         if (!UndecidedWrite.LeavesOut(group, row, copied.Stamp)) Merge(group, row, copied, out _);
     }
@@ -288,6 +304,7 @@ internal static class CopyResolution
     {
         wasHere = false;
         if (!RowHealing.Admit(group, row, rest, compared?.Taken)) return false;
+        isLate |= compared is not null && Edges.LateWrites.MayOvertakeRelay(group, row, copied.Stamp);
         var isMerged = !RowHealing.IsAddedUp(group, row, own, copied) && Merge(group, row, copied, out wasHere, isLate);
         var isTimed = RowHealing.TakeTime(group, row, copied);
         if (isTimed && !isMerged) group.State.MergedChanges++;
@@ -316,12 +333,16 @@ internal static class CopyResolution
         // Node records are few, and every node must get them. Originals take no further copy from this node after their first, so the log has these records
         // too. A row of v5 that lands below newer patches differs from what v5 was given, and the log is where CrossedRows finds it.
         // An edge hears of its rows by the log alone (rule 49).
-        var isLogged = isLate || group.State.Name.IsSystem || !watched.IsDefault;
-        if (changed && !row.Table.Rules.LogCopied(group, row.Table, copied)
-            && (isLogged || (mayCross && stamp.Origin != group.State.Self && row.Current!.Latest > stamp)))
+        var isForAllPeers = isLate || (changed && Edges.LateWrites.NeedsRelay(group, row, stamp)) || group.State.Name.IsSystem
+            || (changed && mayCross && stamp.Origin != group.State.Self && row.Current!.Latest > stamp);
+        if (changed && !row.Table.Rules.LogCopied(group, row.Table, copied) && (isForAllPeers || !watched.IsDefault))
         {
             var logged = new LoggedChange(copied.Change, false, Held: TransactionChanges.HeldOf(group, copied.Change));
-            if (!watched.IsDefault) logged = logged with { Note = Edges.RowNote.Of(watched, before, row.Current, stamp) with { Kind = default } };
+
+            // Peers that read this log have passed over a change that this hub has refused.
+            var wasRefused = stamp.Version > group.Positions.SettledTo && RepeatedChanges.IsSetAside(group, stamp, row);
+            var kind = !isForAllPeers && !wasRefused && Counter.HasAdd(copied.Change.Value) ? Edges.RowNoteKind.CopiedIncrement : Edges.RowNoteKind.None;
+            if (!watched.IsDefault) logged = logged with { Note = Edges.RowNote.Of(watched, before, row.Current, stamp) with { Kind = kind } };
             group.Log(stamp, RemoteResolution.Unordered, null, [logged]);
         }
 
@@ -371,7 +392,9 @@ internal static class CopyResolution
         group.Positions = positions with { Since = cursor.Since, Taken = PositionResolution.Restricted(positions.Taken, cursor.Source, cursor.Filter) };
         if (isOriginal) OriginalCopies.PassTo(group, cursor.Source, cursor.StartPosition);
         UpdateMissingRows(group, cursor, group.State.Tables.Values.Select(table => table.Definition));
+        DeferredRows.OnCopyEnd(group, before.Through);
         group.Positions = SetBack.AwaitingOwnWrites(group.Positions, cursor, self);
+        group.Positions = SetBack.AfterPartialRecovery(group.Positions, before, cursor, self);
         group.Positions = SetBack.AfterCopyFromEdge(group.Positions, before, cursor);
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         Edges.HubFollowing.OnCopyEnd(group, request);

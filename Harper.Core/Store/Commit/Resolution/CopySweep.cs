@@ -81,6 +81,7 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
     private void RemoveBetween(IStoreCursor rows, CommitRequest.CopyChunk request)
     {
         var last = PlaceBefore(group, request);
+        if (last is { } finished && SkipsRestOf(finished.Table, request)) RemoveAfter(rows, finished);
         var withoutBase = RowsWithoutBase(request);
         TableState? table = null;
         foreach (var sent in (request.SentKeys ?? KeysOf(request.Changes)).Where(IsWalked))
@@ -97,6 +98,13 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
             rows.Next();
         }
     }
+
+    /// <summary>
+    /// Whether a chunk without rows moves the cursor on to another table, such as a filtered one. A resumed copy would not return to this table.
+    /// </summary>
+    private bool SkipsRestOf(TableName table, CommitRequest.CopyChunk request) =>
+        request is { IsStart: false, Changes.IsEmpty: true, SentKeys: null or [], Cursor.Table: { } next }
+        && next != table && next != HiddenTables.Schema && next != group.Positions.Copy?.Table;
 
     /// <summary>The rows that consist of patches, each with its oldest. At the source, a purged delete has removed all before that.</summary>
     private static Dictionary<(TableName, RecordKey), double> RowsWithoutBase(CommitRequest.CopyChunk request) => request.SentKeys is not null

@@ -17,9 +17,17 @@ internal static class DoubtedChanges
         if (request is null) return false;
         var reason = MayBeAddedUp(group, row, change, stamp) ? "an addition came more than three days late, and its counter may have counted it before"
             : MayBeForgotten(group, row, change, request) ? "a change came after later ones were settled, and this node may have had it before"
+            : Edges.LateWrites.MayBeFolded(group, row, change, request) ? Edges.LateWrites.Reason
             : null;
         if (reason is not null) QuarantineResolution.SetDoubtedAside(group, new CopiedChange(change, stamp), request.Via, reason);
         return reason is not null;
+    }
+
+    /// <summary>Quarantines a change unless its row has it already, or has newer values.</summary>
+    public static void SetAsideIfMissing(CommitGroup group, PendingRow row, in CopiedChange copied, NodeName source, string reason)
+    {
+        if (RowMerge.Apply(row.Current, row.Table.Present(copied.Change), copied.Stamp, row.Table.Expiry).Changed)
+            QuarantineResolution.SetDoubtedAside(group, copied, source, reason);
     }
 
     /// <summary>A full counter may have added the change up long ago, and its receipt has gone with the log.</summary>

@@ -58,6 +58,7 @@ internal static class LocalResolution
 
             // A transaction with DDL has locked and checked such rows on its own node, which may be ahead of the leader.
             var isOfOtherReplica = draft is not null && table.Definition.HasLocalConstraints && write.Mode != WriteMode.Insert;
+            if (draft is not null && exists && MayLackDelete(request, write, row)) return WriteRefusals.DeleteNotReceived(write);
             var existsElsewhere = isOfOtherReplica;
             if (incomplete is not null && changes.Of(row) is null or { Kind: ChangeKind.Patch }
                 && incomplete.Admit(done.Count, row, exists, out existsElsewhere) is { } undetermined)
@@ -157,6 +158,10 @@ internal static class LocalResolution
             if (group.State.Tables[write.Table].Definition.Born is var born && born >= version && born <= latest) version = Math.BitIncrement(born);
         return version;
     }
+
+    /// <summary>The session has found the key of an insert free, and has seen later changes than the leader's row.</summary>
+    private static bool MayLackDelete(CommitRequest.Local request, in LocalWrite write, PendingRow row) =>
+        write.Mode == WriteMode.Insert && row.Table.Definition.HasLocalConstraints && row.Current?.Latest.Version < request.Locks?.Supersedes;
 
     private static CommitResult.Rejected? Refuse(CommitGroup group, CommitRequest.Local request, bool isDraft)
     {

@@ -75,7 +75,9 @@ internal static class PositionResolution
         // The log was trimmed beyond the claim, but this node still knows that it skipped that version when it started.
         var wasSkipped = request.At is not null && positions.Skipped is var (after, before)
             && after < request.Seen && request.Seen < before && before <= floor;
-        if (!wasSkipped && request.Seen <= through && (request.Seen <= floor || Wrote(group, request.Seen))) return new CommitResult.Applied(false);
+        var isUnchecked = request.At is { } sender && positions.PeerIncarnations.GetValueOrDefault(sender) == Incarnations.Unchecked;
+        var isKnown = !wasSkipped && request.Seen <= through && (request.Seen <= floor || Wrote(group, request.Seen));
+        if (isKnown && !isUnchecked) return new CommitResult.Applied(false);
 
         // No node can have taken in a version that is further ahead (rule 8). Believing the claim would carry this clock away, and every later write with it.
         if (!(request.Seen <= group.Now + group.State.Settings.MaxClockAheadMs))
@@ -86,7 +88,8 @@ internal static class PositionResolution
                 : new CommitResult.Applied(false);
         }
 
-        if (request.Seen > floor || wasSkipped)
+        var isBelowNewerWrites = false;
+        if (!isKnown && (request.Seen > floor || wasSkipped))
         {
             // While lost writes come back no peer is served, so one new incarnation is enough.
             if (through >= floor)
@@ -101,6 +104,8 @@ internal static class PositionResolution
                 }
 
                 positions = positions with { Incarnation = group.State.NewGuid() };
+                isBelowNewerWrites = request.Seen < through;
+                if (isBelowNewerWrites) positions = SetBack.AfterHiddenLoss(positions);
             }
 
             group.Head = Math.Max(group.Head, Math.BitIncrement(request.Seen));
@@ -112,8 +117,22 @@ internal static class PositionResolution
         // With an empty incarnation the next session with the peer begins with a copy.
         if (request.At is { } peer && !PeerMarks.HasLostOf(positions, peer)) positions = positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(peer, Incarnations.Void) };
         var changed = !ReferenceEquals(positions, group.Positions);
-        group.Positions = positions;
+        group.Positions = request.At is { } claiming ? positions with { OwnWritesAt = positions.OwnWritesAt.SetItem(claiming, request.Seen) } : positions;
+
+        // A disk snapshot may have the newer writes, but not the lost ones below them.
+        if (isBelowNewerWrites) MarkAgainstRollback(group);
         return new CommitResult.Applied(changed);
+    }
+
+    /// <summary>Logs an empty transaction. Once a peer has it, that peer's claim reveals a rollback to any earlier state (rule 16).</summary>
+    public static void MarkAgainstRollback(CommitGroup group)
+    {
+        var stamp = new Stamp(group.NextVersion, group.State.Self);
+
+        // A newer version would end the recovery, after which all peers copy from this node anyway.
+        if (PeerMarks.RecoversOwn(group.Positions, stamp.Origin)) return;
+        group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), user: null, []);
+        RemoteResolution.AdvanceThrough(group, stamp, under: null);
     }
 
     private static bool Believe(CommitGroup group, NodeName? claimant)

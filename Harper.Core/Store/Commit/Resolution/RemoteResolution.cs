@@ -169,6 +169,10 @@ internal static class RemoteResolution
     {
         var (version, origin) = request.Transaction.Stamp;
         var through = group.Positions.Through.GetValueOrDefault(origin);
+
+        // A relay has brought a write that the origin passes over, and so may have lost. Only a new request tells it that (rule 16).
+        if (request.Previous <= request.AskedAfter && request.AskedAfter < through && through < version)
+            return new CommitResult.Rejected(CommitRejection.Gap, $"{origin}'s stream passes over its transaction {through:R}, which is here");
         return !request.FromOriginal && request.Previous > through && version > through && origin != group.State.Self
             ? new CommitResult.Rejected(CommitRejection.Gap, $"{origin}'s transaction {request.Previous:R} is not here; it is known through {through:R}")
             : null;

@@ -18,13 +18,16 @@ internal static class RepeatedChanges
     /// <param name="request">Null: the change comes out of the quarantine, so the vector has counted it although no row has.</param>
     public static bool WasTaken(CommitGroup group, PendingRow row, ChangeKind kind, Stamp stamp, CommitRequest.Remote? request)
     {
-        // A copied counter can be ahead of the vector.
-        if (request is { FromOriginal: false } && CounterWatermarks.Covers(row.Current, stamp) && RemoteResolution.IsComplete(group, request))
+        // A copied counter can be ahead of the vector. A change that comes out of order was here if another of its values still has its stamp.
+        if (request is { FromOriginal: false } && CounterWatermarks.Covers(row.Current, stamp)
+            && (RemoteResolution.IsComplete(group, request) || row.Current!.Has(stamp)))
             return true;
         if (stamp.Version > group.Positions.SettledTo && !(row.Current?.Adds.Length >= Counter.MaxAdds)) return false;
 
         // A base decides exactly about puts and deletes. Node records come in any order, and keep their tombstones.
         if ((kind != ChangeKind.Patch && row.Current is { } current && current.Base != default) || group.State.Name.IsSystem) return false;
+
+        if (Edges.LateWrites.IsRelayed(group, row, request)) return CounterWatermarks.Covers(row.Current, stamp) || group.Receipts.Has(stamp, row);
 
         // The vector also passes over a change of an edge that this hub has refused. Without a row, a delete has beaten it since.
         var wasSettled = request is not null && WasSettled(group, request, row.Table.Name) && (row.Current is null || !IsSetAside(group, stamp, row));
@@ -44,8 +47,9 @@ internal static class RepeatedChanges
         for (var i = 0; i < changes.Count; i++)
         {
             if (changes.Row(i) is not { } row) continue;
-            if (request is null || mayWait || isLate || (MayHaveGaps(request) && !(isPassed && VectorVouches(group, request, row.Table.Name))))
-                group.Receipts.Add(stamp, row);
+            var isVouched = isPassed && request is not null && VectorVouches(group, request, row.Table.Name)
+                && !Edges.LateWrites.IsRelayed(group, row, request);
+            if (request is null || mayWait || isLate || (MayHaveGaps(request) && !isVouched)) group.Receipts.Add(stamp, row);
         }
     }
 
@@ -89,13 +93,15 @@ internal static class RepeatedChanges
         foreach (var origin in group.Receipts.Origins())
         {
             var known = settled.GetValueOrDefault(origin);
-            var needless = positions.Covers.ContainsKey(origin) || !IsOurs(group, origin) ? 0 : known.Through;
+            var mayBeLate = !IsOurs(group, origin) || positions.FilterOfEdge(origin) is not null;
+            var needless = positions.Covers.ContainsKey(origin) || mayBeLate ? 0 : known.Through;
             var removed = group.Receipts.Remove(origin, Math.Max(needless, Math.Min(upTo, group.Now - ReceiptMs)));
             if (removed > Math.Max(needless, known.Aged)) settled = settled.SetItem(origin, known with { Aged = removed });
         }
 
         if (group.State.Format >= Storage.Layout.MetaKeys.CounterFormat) group.Receipts.Increments.RemoveSettled(upTo);
-        group.Positions = positions with { Settled = settled, SettledTo = settledTo };
+        var watermarksAfter = WholeRowRules.IsInMixedCluster(group) ? settledTo : positions.WatermarksAfter;
+        group.Positions = positions with { Settled = settled, SettledTo = settledTo, WatermarksAfter = watermarksAfter };
     }
 
     /// <summary>Removes old receipts with the log, because nothing is settled while a member does not confirm.</summary>
@@ -158,7 +164,7 @@ internal static class RepeatedChanges
     public static bool MayBeLate(CommitGroup group, CommitRequest.Remote request) =>
         !request.FromOriginal && MayHaveGaps(request) && !IsOurs(group, request.Transaction.Stamp.Origin);
 
-    private static bool IsOurs(CommitGroup group, NodeName origin) =>
+    public static bool IsOurs(CommitGroup group, NodeName origin) =>
         origin == group.State.Self || group.Positions.PeerIncarnations.GetValueOrDefault(origin) != Incarnations.OfOriginal;
 
     /// <summary>Whether the whole transaction lies in the quarantine.</summary>

@@ -28,7 +28,7 @@ internal static class RowHealing
         if (row.Current is not { } current) return true;
         if (current.IsGoneHere)
         {
-            var last = OfOneRow(rest)[^1];
+            var last = LastWrite(OfOneRow(rest));
             if (!row.Table.Definition.IsThinned && (last.Stamp > current.Base || (last.Stamp == current.Base && !(last.Change.ExpiresAt <= group.Now))))
                 group.Replace(row, null);
             return true;
@@ -56,14 +56,15 @@ internal static class RowHealing
     public static bool IsAddedUp(CommitGroup group, PendingRow row, Row? own, in CopiedChange copied)
     {
         var stamp = copied.Stamp;
-        if (copied.Change.Kind == ChangeKind.Patch && IsBelowWatermarks(row, copied)) return true;
+        if (IsBelowWatermarks(row, copied)) return true;
         if (copied.Change.Kind != ChangeKind.Patch || own is not { Alive: true } || own.Base != row.Current?.Base) return false;
         if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
         if (group.State.TakenSums.Contains((row.Table.Id, row.Key)) || CounterRuns.AreIn(copied.Change.Value)) return false;
+        if (Edges.LateWrites.WatermarksDecide(group, row, stamp)) return false;
 
         // What edges may not write lies in the quarantine for long, so only this change counts here, and not whether anything lies there.
         return HasTaken(group, row, stamp, quarantined: 0) && !RepeatedChanges.IsSetAside(group, stamp) && !RepeatedChanges.IsSetAside(group, stamp, row)
-            && Counter.HasAdd(copied.Change.Value);
+            && MayHaveFolded(own, row.Table.Present(copied.Change), stamp);
     }
 
     /// <summary>Takes the other node's time for the same latest change if it is better founded, or else later. Returns whether the time moved.</summary>
@@ -79,15 +80,39 @@ internal static class RowHealing
         return healed.ExpiresAt != current.ExpiresAt;
     }
 
+    /// <summary>
+    /// The vector also passes over increments that their origin had lost. A folded one leaves a value, and has moved its origin's watermark if there is one.
+    /// </summary>
+    private static bool MayHaveFolded(Row row, in Change patch, Stamp stamp)
+    {
+        var hasWatermark = CounterWatermarks.Covers(row, stamp with { Version = 0 });
+        if (hasWatermark && !CounterWatermarks.Covers(row, stamp)) return false;
+        for (var reader = new RecordReader(patch.Value); reader.MoveNext();)
+        {
+            if (Counter.TryReadAdd(reader.Value, out _) && !RowOverlay.Find(row.Value, reader.Name).IsEmpty) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Watermarks follow the writes of a row, and have older stamps.</summary>
+    private static CopiedChange LastWrite(ReadOnlySpan<CopiedChange> ofRow)
+    {
+        while (ofRow.Length > 1 && CounterWatermarks.IsWatermark(ofRow[^1])) ofRow = ofRow[..^1];
+        return ofRow[^1];
+    }
+
     private static bool IsBelowWatermarks(PendingRow row, in CopiedChange copied)
     {
-        if (!CounterWatermarks.Has(row.Current)) return false;
+        if (copied.Change.Kind != ChangeKind.Patch || !CounterWatermarks.Has(row.Current)) return false;
         var isCovered = false;
         for (var reader = new RecordReader(row.Table.Present(copied.Change).Value); reader.MoveNext();)
         {
             if (!Counter.TryReadAdd(reader.Value, out _)) continue;
-            if (!CounterWatermarks.Covers(row.Current, copied.Stamp, reader.Name)) return false;
-            isCovered = true;
+
+            // A later assignment has replaced the increment of that counter, and its watermark too.
+            if (CounterWatermarks.Covers(row.Current, copied.Stamp, reader.Name)) isCovered = true;
+            else if (new AttributeStamps(row.Current!, 1).Of(reader.Name) <= copied.Stamp) return false;
         }
 
         return isCovered;

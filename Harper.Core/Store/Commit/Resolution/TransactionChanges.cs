@@ -158,7 +158,7 @@ internal sealed class TransactionChanges
     private LoggedChange Superseded(PendingRow row, in Change change, Stamp stamp, bool isWanted)
     {
         var isDecided = Agreement.AgreedOrigin.Is(stamp.Origin);
-        foreach (var guard in row.Table.Guards) isWanted = isWanted && guard.MayForwardSuperseded(row, change, stamp);
+        foreach (var guard in row.Table.Guards) isWanted = isWanted && guard.MayForwardSuperseded(row, change);
         if (!isWanted && !isDecided) return Stub(change);
         var held = HeldOf(_group, change);
         return isDecided && held != HeldKind.None ? new LoggedChange(change, false, held) : new LoggedChange(change, true, held) { IsPassedOn = true };

@@ -21,6 +21,11 @@ internal static class WriteRefusals
         CommitRejection.KeyTaken,
         $"Another write has taken the generated key {TextOf(write.Key)} of table '{write.Table}', so nothing was written: try again");
 
+    public static CommitResult.Rejected DeleteNotReceived(in LocalWrite write) => new(
+        CommitRejection.Overloaded,
+        $"Nothing was written, because the leader has a row with the key {TextOf(write.Key)} in table '{write.Table}', and this node does not: "
+        + "retry the transaction when replication has caught up");
+
     public static CommitResult.Rejected Partial(in LocalWrite write, TableDefinition table) =>
         new(CommitRejection.InvalidValue, string.Join(". ", TableEncoder.Of(table).Lacking(write.Value.Shape).Select(AttributeCheck.RequiredProblem)));
 

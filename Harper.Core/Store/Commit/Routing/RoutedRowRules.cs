@@ -46,7 +46,12 @@ internal sealed class RoutedRowRules : RowRules
     public override bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp)
     {
         var merged = RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: true);
-        if (!merged.Changed) return false;
+        if (!merged.Changed)
+        {
+            KeepForHandOver(group, row, stamp);
+            return false;
+        }
+
         DoubtedRecords.OnMerged(group, row, merged.Row);
         HandOverResolution.OnApplied(group, row, merged.Row, stamp);
         group.Replace(row, merged.Row);
@@ -54,10 +59,24 @@ internal sealed class RoutedRowRules : RowRules
         return true;
     }
 
+    /// <summary>
+    /// A write of this node may have borrowed a change that was on its way here, and moved the row. The new replicas got only that write, so the
+    /// row must stay until the keeper has handed it over.
+    /// </summary>
+    private static void KeepForHandOver(CommitGroup group, PendingRow row, Stamp stamp)
+    {
+        if (row.Current is not { IsPassing: true } passing || stamp.Origin == group.State.Self) return;
+        if (row.Table.Definition.Routing is not { Layout.IsScattered: true }) return;
+        group.Replace(row, passing with { IsPassing = false });
+        row.Table.Keeping.MovedAfter = group.Head;
+    }
+
     public override void Log(CommitGroup group, PendingRow row, Row? before, Stamp stamp, bool changed, ImmutableArray<LoggedChange>.Builder logged)
     {
-        var layout = row.Table.Definition.Routing!.Layout;
+        var routing = row.Table.Definition.Routing!;
+        var layout = routing.Layout;
         logged[^1] = RoutedShare.Noted(logged[^1], layout, before, row.Current, stamp.Origin == group.State.Self);
+        if (logged[^1].IsPassedOn) logged[^1] = RoutedShare.Superseded(logged[^1], stamp, routing, row.Current, group.State.Self);
         if (changed && RoutedShare.Moves(layout, row.Key, before, row.Current)) row.Table.Keeping.MovedAfter = group.Head;
         if (changed && before is null && layout.IsScattered
             && (stamp.Version <= Math.Max(group.Now - LateMs, group.Positions.Through.GetValueOrDefault(stamp.Origin))

@@ -130,6 +130,19 @@ internal static class SettledSums
         return summed;
     }
 
+    /// <summary>
+    /// Whether the row here has folded none of the increments that the source lists, although its vector may cover them. Folding would have left a
+    /// watermark, and a sum from an earlier release would differ from the source's value.
+    /// </summary>
+    public static bool HasFoldedNone(CommitGroup group, PendingRow row, ReadOnlySpan<CopiedChange> changes)
+    {
+        if (changes.Length is 1 or > Counter.MaxAdds || row.Current is not { Alive: true } own || own.Base != changes[0].Stamp) return false;
+        if (changes[1].Stamp.Version <= group.Positions.WatermarksAfter || own.Adds.Any(add => add.IsSum)) return false;
+        if (changes[1].Stamp.Version > group.Positions.SettledTo) return false;
+        var theirs = Merged(row, changes);
+        return !CounterWatermarks.Has(theirs) && Differing(own, theirs) is [];
+    }
+
     private static Row Merged(PendingRow row, ReadOnlySpan<CopiedChange> changes)
     {
         Row? merged = null;

@@ -70,6 +70,9 @@ internal sealed class SnapshotInstall : IDisposable
         if (_manifest.Newest.GetValueOrDefault(state.Self) > state.Positions.Through.GetValueOrDefault(state.Self))
             throw new SnapshotException("it has writes that this node has lost");
 
+        // The copy could not resume after such a snapshot, and the next attempt would ask for one again.
+        if (SnapshotRules.LacksSwap(_manifest.Vector, _live.Catalog)) throw new SnapshotException("it is older than a table rewrite that this node has");
+
         for (var hasMore = true; hasMore;) hasMore = Replay(now) > 0;
         CopyUnreferencedBlobs(now);
         Commit(now, new Edit(group => _schema.Merge(group, _live.ReadStoredTables())));
@@ -169,7 +172,10 @@ internal sealed class SnapshotInstall : IDisposable
             Rows = _manifest.Rows,
             Bytes = _manifest.Bytes,
         };
-        group.Positions = own with { Copy = cursor };
+
+        // The installed rows are in no log, so the slots of this node must fail.
+        var floor = own.DecodingFloor?.RaisedTo(own.Head, Agreement.AgreedOrigin.LatestIn(cursor.Vector));
+        group.Positions = own with { Copy = cursor, DecodingFloor = floor };
         group.Head = Math.Max(own.Head, _manifest.Head);
         group.MustSync = true;
         foreach (var (origin, version) in _manifest.Newest) RemoteResolution.Saw(group, new Stamp(version, origin));

@@ -65,6 +65,9 @@ internal sealed class RowFilter : IEquatable<RowFilter>
     /// <summary>Null: every row passes.</summary>
     public RowCondition? ConditionOf(TableName table, bool toEdge) => (toEdge ? Down : Up).GetValueOrDefault(table);
 
+    /// <summary>Whether the edge can receive rows of the table that its sending condition does not match.</summary>
+    public bool SendsLess(TableName table) => Up.GetValueOrDefault(table) is { } sent && !sent.IsSame(Down.GetValueOrDefault(table));
+
     /// <summary>The attributes that decide which rows of a table pass, in either direction.</summary>
     public IEnumerable<string> AttributesOf(TableName table) =>
         new[] { ConditionOf(table, toEdge: true), ConditionOf(table, toEdge: false) }.OfType<RowCondition>().Select(each => each.Attribute).Distinct();

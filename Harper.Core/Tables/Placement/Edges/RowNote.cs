@@ -27,6 +27,12 @@ internal enum RowNoteKind : byte
 
     /// <summary>The row has earlier writes of this edge, from before a hub made it match the sending filter. They are sent ahead of this change.</summary>
     FollowsUnsent = 16,
+
+    /// <summary>
+    /// A copy has brought this increment, and it is logged for the edges. Any other peer whose vector covers it may have folded it, and could not tell it
+    /// from a late one.
+    /// </summary>
+    CopiedIncrement = 32,
 }
 
 /// <summary>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -16,6 +17,22 @@ internal static class RoutedShare
     {
         if (!layout.IsScattered) return isOwn ? logged with { Recipients = layout.HoldersOf(logged.Change.Key) } : logged;
         return logged with { Recipients = OfScattered(logged.Change, layout, before, after), StoresRecipients = true };
+    }
+
+    /// <summary>
+    /// Redirects a superseded change of a geo-pinned record to the location for which it was written. Those nodes need it for its session token (rule 9), and
+    /// the value must not follow a record that has moved (invariant 16).
+    /// </summary>
+    /// <param name="logged">The result of <see cref="Noted"/>.</param>
+    public static LoggedChange Superseded(in LoggedChange logged, Stamp stamp, TableRouting routing, Row? row, NodeName relay)
+    {
+        if (routing.Layout is not { IsStrict: true, Rule.By: { } by } layout) return logged;
+        var places = PossiblePlaces(logged.Change, stamp, routing, by, row, relay);
+        var inside = layout.Nodes.Where(node => places.Count > 0 && places.TrueForAll(place => place.Admits(node.Name, node.Shard)));
+        var names = inside.Select(node => node.Name);
+
+        // A delete has no value, and the present replicas have its key.
+        return logged with { Recipients = [.. logged.Change.Kind == ChangeKind.Delete ? names.Union(logged.Recipients) : names] };
     }
 
     /// <summary>Whether a record that stays has other holders than before.</summary>
@@ -115,6 +132,20 @@ internal static class RoutedShare
         if (layout.IsStrict) return change.Kind == ChangeKind.Delete ? earlier.Union(later).ToImmutableArray() : later;
         if (change.Kind == ChangeKind.Delete && before is null) return layout.HoldersOf(change.Key);
         return earlier.IsEmpty ? later : [.. later.Union(earlier)];
+    }
+
+    /// <summary>The places for which a superseded change may have been written. Empty: it may be any.</summary>
+    private static List<Placement> PossiblePlaces(in Change change, Stamp stamp, TableRouting routing, string by, Row? row, NodeName relay)
+    {
+        var layout = routing.Layout;
+        if (Border.PlaceOf(layout.Rule, change) is { } written) return [written];
+        if (row is not null && Border.PlaceOf(layout.Rule, change.Key, row, out _) is { } present && new AttributeStamps(row, 1).Of(by) < stamp)
+            return [present];
+
+        // The relay got the change because it is in the change's place, unless the sender had another layout.
+        var index = layout.IndexOf(relay);
+        if (index < 0 || routing.Relied.Length != 1 || stamp.Version <= routing.Since) return [];
+        return [.. layout.Rule.Placements.Where(place => place.Admits(relay, layout.Nodes[index].Shard))];
     }
 
     /// <summary>The properties of a retained publish go where the write before them goes.</summary>

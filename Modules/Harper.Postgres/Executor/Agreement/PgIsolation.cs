@@ -1,4 +1,5 @@
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
@@ -50,8 +51,7 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
         if (IsSerializable && !table.Definition.HasLocks) throw LockLowering.NotAgreed(table, "A serializable transaction");
         if (!table.Definition.Allows(TableFeature.Snapshot))
             throw PgError.NotServed($"REPEATABLE READ of the sharded table \"{table.Name}\"", "its rows are on several nodes, so use READ COMMITTED");
-        if (!table.Definition.IsPending && parts.Data.Databases.Find(table.Database) is { } database
-            && (Snapshot.ViewOf(database).Catalog.Find(table.Definition.Name) is not { } then || !IsStillAs(table.Definition, then)))
+        if (parts.Data.Databases.Find(table.Database) is { } database && !IsInSnapshot(table.Definition, database))
             throw PgError.Of("40001", $"could not serialize access due to a concurrent change of the table \"{table.Name}\"");
         RefuseStale(table);
     }
@@ -65,7 +65,7 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
     /// <summary>A rewrite copies the latest rows. If those differ from the snapshot's, only the commit can follow.</summary>
     public void Admit(PendingRows pending)
     {
-        if (pending.Schema is not var (database, changes) || !changes.Staged.Any()) return;
+        if (pending.Schema is not var (database, changes) || !changes.RewriteSources.Any()) return;
         using var session = OpenAtSnapshot(new Caller(null, SuperUser: false));
         if (changes.RewriteSources.FirstOrDefault(table => session.HasChanged(database, new TableName(table))) is { } changed)
             throw PgError.Of("40001", $"could not serialize access due to a concurrent update of the rewritten table \"{changed}\"");
@@ -78,6 +78,12 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
         if (keys is []) return;
         using var session = OpenAtSnapshot(new Caller(null, SuperUser: false));
         if (session.HasChanged(database, table, keys)) throw ConcurrentUpdate();
+    }
+
+    public bool HasChanged(DatabaseName database, TableName table)
+    {
+        using var session = OpenAtSnapshot(new Caller(null, SuperUser: false));
+        return session.HasChanged(database, table);
     }
 
     /// <summary>The transaction depends on all rows in these spans, also on those that are not there.</summary>
@@ -174,6 +180,16 @@ internal sealed class PgIsolation(PgParts parts, PgTransaction transaction, Snap
         if (depth == 0) return null;
         if (!_lockedReads.TryPeek(out var last) || last.Depth < depth) _lockedReads.Push((depth, new ReadSet()));
         return _lockedReads.Peek().Reads;
+    }
+
+    private bool IsInSnapshot(TableDefinition table, IDatabaseHandle database)
+    {
+        if (!table.IsPending) return Snapshot.ViewOf(database).Catalog.Find(table.Name) is { } then && IsStillAs(table, then);
+
+        // A table that this transaction has altered reads the stored rows, which a concurrent rewrite has moved out of the snapshot.
+        if (table is not { Id: not 0, Declaration.Life: { Began: not 0 } life }) return true;
+        var stored = Snapshot.ViewOf(database).Catalog.Find(new TableName(life.Table));
+        return stored?.Id == table.Id && stored.Declaration?.Life.Began == life.Began;
     }
 
     /// <summary>The snapshot reads null for a later column, which is wrong only if that column has given existing rows a default.</summary>

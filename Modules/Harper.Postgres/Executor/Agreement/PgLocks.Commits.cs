@@ -35,6 +35,7 @@ internal sealed partial class PgLocks
         var holder = _node.Concerns(database, writes) ? Local : OfLeader;
         if (holder == OfLeader && !parts.Data.Writes.Agreed!.Concerns(database, writes))
             return await CommitHereAsync(caller, database, writes, cancellation).ConfigureAwait(false);
+        if (writes.Count > 0 && writes[0].Table == HiddenTables.Schema) commit = commit with { Supersedes = SupersededBy(writes, database) };
         var time = parts.Sql.Time;
         if (holder == OfLeader) writes.Name = new WriteName($"sql/{SessionId:N}{++_commits:x}", time.GetUtcNow().ToUnixTimeMilliseconds(), IsInDoubt: false);
         var (began, attempts) = (time.GetTimestamp(), 0);
@@ -93,6 +94,13 @@ internal sealed partial class PgLocks
             && time.GetElapsedTime(sent) > ShortPatience && time.GetElapsedTime(began) < parts.Limits.LockWait;
     }
 
+    private static double SupersededBy(WriteList writes, IDatabaseHandle database)
+    {
+        // The positions are read after the snapshot, so that they cover every tombstone that it lacks.
+        using var view = database.OpenView();
+        return SupersededVersion.Of(writes, view, database.Engine.Positions);
+    }
+
     /// <summary>The first attempt may have stored the generated keys, which must not count as taken by others.</summary>
     private static void MarkAsRepeat(WriteList writes)
     {
@@ -107,6 +115,9 @@ internal sealed partial class PgLocks
         {
             var claim = refusal == LockRefusal.NewLeader ? await holder.ReclaimAsync(default).ConfigureAwait(false) : holder.Lose();
             if (claim.Refusal is not null) throw Lost();
+
+            // A table's consistency has changed, so the commit now reaches the other lock table, which would refuse these locks forever.
+            if (_node.Concerns(database, writes) == (holder == OfLeader)) throw PgTransaction.Overtaken();
             return;
         }
 

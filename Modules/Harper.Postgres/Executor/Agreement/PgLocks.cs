@@ -75,7 +75,8 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction) 
     public ValueTask<LockGrant?> AskAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
     {
         var (ofLeader, local) = Split(request.Wanted);
-        if (local.IsEmpty || ofLeader.IsEmpty) return AskAsync(local.IsEmpty ? OfLeader : Local, database, request, cancellation);
+        if (local.IsEmpty) return AskAsync(OfLeader, database, request, cancellation, followsConversion: true);
+        if (ofLeader.IsEmpty) return AskAsync(Local, database, request, cancellation);
         if (request.Wait == LockWait.Skip)
             throw PgError.NotServed("SKIP LOCKED on both a strongly and an eventually consistent table", "name one of them with OF");
         return AskBothAsync(database, request with { Wanted = ofLeader }, request with { Wanted = local }, cancellation);
@@ -95,7 +96,12 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction) 
         return null;
     }
 
-    private async ValueTask<LockGrant?> AskAsync(LockHolder holder, DatabaseName database, LockRequest request, CancellationToken cancellation)
+    /// <param name="followsConversion">
+    /// Exchanges the locks for local ones if their table got local constraints during the wait. Kept, they could close a cycle through a rewrite
+    /// that neither lock table sees.
+    /// </param>
+    private async ValueTask<LockGrant?> AskAsync(
+        LockHolder holder, DatabaseName database, LockRequest request, CancellationToken cancellation, bool followsConversion = false)
     {
         while (true)
         {
@@ -117,6 +123,11 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction) 
             }
 
             if (grant.Refusal is { } refusal) return refusal == LockRefusal.Busy ? null : throw ErrorOf(refusal);
+            if (followsConversion && request is { Step: LockStep.Take, Wait: LockWait.Wait } && !Split(request.Wanted).Local.IsEmpty)
+            {
+                ReleaseTo(depth);
+                return await AskAsync(database, request, cancellation).ConfigureAwait(false);
+            }
 
             // Write intents lock their rows without an entry in the leader's memory.
             var wanted = ImmutableCollectionsMarshal.AsArray(request.Wanted)!;

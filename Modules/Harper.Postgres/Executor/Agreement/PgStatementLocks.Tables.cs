@@ -47,7 +47,7 @@ internal sealed partial class PgStatementLocks
         if (Strategy == LockStrategy.Stepwise) return LockTablesAsync();
         if (Target is { } target && !_transaction.Settings.ReadsOneMoment && !CallsRoutines && !named.MixesLockTables)
         {
-            _pessimistic = named.IsByKey ? LockStrategy.ByKey : OnlyInserts(target) ? LockStrategy.RowsOnly : LockStrategy.TablesFirst;
+            _pessimistic = StrategyFor(named, target);
             if (!IsOptimistic) Strategy = _pessimistic;
             _isCurrent = _pessimistic == LockStrategy.TablesFirst && !(Strategy == LockStrategy.Blind && relations.Count == 1);
             if (!_isCurrent) return Task.CompletedTask;
@@ -60,8 +60,15 @@ internal sealed partial class PgStatementLocks
         return isCurrent ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
     }
 
+    private LockStrategy StrategyFor(StatementRelations named, PgTable target)
+    {
+        // A statement after DDL cannot tell whether another transaction has changed the schema while it waited, so it waits before it is bound.
+        if (_transaction.Pending.Schema is not null) return LockStrategy.TablesFirst;
+        return named.IsByKey ? LockStrategy.ByKey : OnlyInserts(target) ? LockStrategy.RowsOnly : LockStrategy.TablesFirst;
+    }
+
     /// <summary>A row-level security policy may follow relationships to other tables.</summary>
-    private bool OnlyInserts(PgTable target) => session.Caller.Rules is null && _transaction.Pending.Schema is null && MayLock(target)
+    private bool OnlyInserts(PgTable target) => session.Caller.Rules is null && MayLock(target)
         && (IsOptimistic ? NarrowStatements.OnlyUpserts(_statement, target) : _named!.OnlyInserts);
 
     private async Task LockTablesAsync()

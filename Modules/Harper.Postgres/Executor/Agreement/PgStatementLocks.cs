@@ -186,7 +186,12 @@ internal sealed partial class PgStatementLocks(PgSession session, PgPrepared pre
         }
 
         if (IsOptimistic && !await WriteLocks.MaySkipAsync(run).ConfigureAwait(false)) Strategy = _pessimistic;
-        if (!IsOptimistic) await WriteLocks.AcquireAsync(run).ConfigureAwait(false);
+        if (!IsOptimistic)
+        {
+            await WriteLocks.AcquireAsync(run).ConfigureAwait(false);
+            run.RefuseNewIntents();
+        }
+
         _transaction.Isolation?.NoteConflicts(table, run.Locks);
 
         // From here on an error is that of the commit, which no further run mends.

@@ -93,6 +93,19 @@ internal sealed class WriteDependencies : IDisposable
         }
     }
 
+    /// <summary>
+    /// Throws if a large transaction has written one of the run's unique values since the run looked it up. Such a transaction releases the lock on
+    /// a value as soon as its intent is stored, so the lock was free.
+    /// </summary>
+    public void RefuseNewIntents()
+    {
+        if (!CanRestart || _context.Pending.Intents is not null || !Locks.Lookups.Exists(lookup => lookup.IsOfLockedValue)) return;
+        if (_host.Session.Access.Databases.Find(Locks.Database) is not { Engine.Catalog.Schema.IntentTables.IsEmpty: false }) return;
+        using var session = OpenLatest();
+        var now = new SessionRows(Locks.Database, _context, session, sequences: null) { AwaitsIntents = true };
+        foreach (var lookup in Locks.Lookups.Where(lookup => lookup is { IsOfLockedValue: true, Sought: not null })) _ = lookup.Find(now).Count();
+    }
+
     private bool HasChangedRows(Dictionary<TableName, TableDefinition> changed)
     {
         using var session = OpenLatest();

@@ -20,8 +20,16 @@ internal static class RoutedReads
 
     public static RoutedHeader OwnHeader(RoutedTable routed, ImmutableDictionary<NodeName, double>? atLeast)
     {
-        var vector = atLeast is { Count: > 0 } ? routed.Table.Database.Engine.Positions.Through : null;
-        return routed.Header() with { HasReached = vector is null || atLeast!.All(mark => vector.GetValueOrDefault(mark.Key) >= mark.Value) };
+        var hasReached = Shows(routed, atLeast);
+        return routed.Header() with { HasReached = hasReached };
+    }
+
+    /// <summary>Whether this node's rows show these versions. A change that it defers has been received, but does not show yet (rule 8).</summary>
+    public static bool Shows(RoutedTable routed, ImmutableDictionary<NodeName, double>? versions)
+    {
+        if (versions is not { Count: > 0 }) return true;
+        var visible = routed.Table.Database.Engine.Positions.VisibleVector;
+        return versions.All(each => visible.GetValueOrDefault(each.Key) >= each.Value);
     }
 
     /// <summary>Whether those of the nodes that have all that a session has seen are complete by themselves.</summary>

@@ -5,6 +5,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Reading;
+using Harper.Core.Records;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
@@ -73,6 +74,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         // An edge gets the rows of a routed table from its replicas, and must lose its refused writes to those too.
         var supplied = RoutedShare.Copied(plan.Filter, view.Catalog, Source.Supplied?.In(view.Catalog).Keys);
         if (_filtered?.Refused(view, stretch, supplied).ToList() is [_, ..] refused) _changes.AppendFiltered(refused, null, view.Catalog, Output.Messages);
+        AppendOneByOne(view, _filtered?.DeferredOf(Source.Peer, view, stretch, copied) ?? []);
         if (Work.Plan.Rows is { } rows) copied = copied.Without(rows.Limited(toEdge: rows.Edge != Source.Self));
         var ofPeer = stretch.Deferred?.Where(each => each.Entry.Transaction.Stamp.Origin == Source.Peer) ?? [];
         foreach (var held in stretch.Transactions.Concat(ofPeer))
@@ -119,7 +121,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         if (_changes.Offer(Work.Plan.Filter, end, _database.Engine.Catalog)) _changes.AppendMap(Output.Messages);
 
         // Changes of originals come in no order that a vector could describe.
-        var vector = end.Cursors.IsEmpty ? end.Through : [];
+        var vector = end.Cursors.IsEmpty ? CopyRemainders.OfSource(end, Source.Self) : [];
 
         // A copy to this node may have moved its clock beyond the last entry meanwhile, and no stream would come that far.
         var reachable = Math.Max(plan.Then.After, _database.LogEnd);
@@ -201,15 +203,21 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var stretch = _database.ReadLog(after, Source.Settings.StretchBytes);
         _givenAfter = stretch.Transactions.IsEmpty || stretch.ReadThrough >= plan.StartPosition ? null : stretch.ReadThrough;
 
-        // Each goes by itself, because the hub judges a change by the row that the one before has left.
-        foreach (var given in _filtered!.GivenAway(view, stretch, plan.Filter))
-        {
-            foreach (var piece in view.ReadContents(new Transaction(given.Stamp, null, [given.Logged.Change]))) Output.Add(piece);
-            _changes.AppendFiltered([given], null, view.Catalog, Output.Messages);
-        }
-
+        var (atPeerAfter, atPeerUpTo) = plan.Then.OwnAtPeer;
+        var unsent = _filtered!.GivenAway(view, stretch, plan.Filter).Where(each => each.Stamp.Version <= atPeerAfter || each.Stamp.Version > atPeerUpTo);
+        AppendOneByOne(view, unsent);
         _changes.Flush(Output.Messages);
         return true;
+    }
+
+    /// <summary>Each change goes by itself, because the hub judges it by the row that the one before has left.</summary>
+    private void AppendOneByOne(IReadView view, IEnumerable<(LoggedChange Logged, Stamp Stamp)> changes)
+    {
+        foreach (var each in changes)
+        {
+            foreach (var piece in view.ReadContents(new Transaction(each.Stamp, null, [each.Logged.Change]))) Output.Add(piece);
+            _changes.AppendFiltered([each], null, view.Catalog, Output.Messages);
+        }
     }
 
     private void AppendHeldBlobs(LoggedTransaction transaction)

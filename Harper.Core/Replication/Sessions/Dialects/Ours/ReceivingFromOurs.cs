@@ -43,7 +43,8 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         OurRequests.NeedsCopy(step.Context.Self, step.Context.Peer, step.State.Theirs!, step.Moment.Positions, step.Context.Filter, step.Context.StartTime)
         || ReplicaTransitions.NeedsCopyFrom(
             step.Moment.Positions, step.Context.Peer, step.Context.Filter,
-            hasRecovered: step.State.Theirs is { IsIncomplete: false, Head: > 0 } && step.Copying.Completed == 0);
+            hasRecovered: step.State.Theirs is { IsIncomplete: false } theirs && step.Copying.Completed == 0
+                && (theirs.Head > 0 || ReplicaTransitions.WasEmptyAtRepair(step.Moment.Positions)));
 
     public override PlannedRequest PlanRequest(ReceivingSteps step, bool copy, double? from)
     {
@@ -171,7 +172,7 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
             if (context.StartTime is not null || SetBack.IsHealedBy(positions, context.Peer, theirs.Incarnation, theirs.Head)) return;
             step.Remember(new PositionUpdate.PeerIncarnation(context.Peer, theirs.Incarnation));
         }
-        else if (known != theirs.Incarnation && known != Incarnations.Void)
+        else if (known != theirs.Incarnation && known != Incarnations.Void && known != Incarnations.Unchecked)
         {
             step.Alarm($"the database of {context.Peer} was made anew or set back: it is merged again");
         }

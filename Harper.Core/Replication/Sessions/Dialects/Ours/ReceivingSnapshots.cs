@@ -50,7 +50,7 @@ internal static class ReceivingSnapshots
         if (progress.Manifest is null && moment.LogBytes > MaxLogBytes) return null;
 
         // A snapshot ends by resuming the copy, which this source could not do. Asking it for another snapshot would repeat that forever.
-        if (moment.Positions.Copy is { } cut && ReceivingCopy.LacksSwap(cut.Vector, moment.Catalog)) return null;
+        if (moment.Positions.Copy is { } cut && SnapshotRules.LacksSwap(cut.Vector, moment.Catalog)) return null;
         return SnapshotRules.ReceiverObstacle(moment.Positions, moment.Catalog, step.Context.Self) is null ? progress : null;
     }
 }

@@ -64,15 +64,20 @@ internal sealed class SendingToOurs : SendingDialect
 
         var plan = new SendPlan(0, starts, ByVersion: true, OnlyStarts: false, SendingRequests.Excluded(request), Ends: [], filter);
         var since = resume?.Since ?? 0;
-        var confirmed = positions.Confirmed.GetValueOrDefault(peer, positions.Head);
-        plan = plan with { Rows = context.Rows, RowsAfter = positions.Head };
+        var confirmed = positions.Confirmed.TryGetValue(peer, out var stored) ? stored : BeforeLackedChanges(plan, positions);
+        plan = plan with { Rows = context.Rows, RowsAfter = positions.Head, Passed = positions.Confirmed.GetValueOrDefault(peer) };
+        plan = plan with { AppliedByEdge = request.Entries[0].RowsTo ?? 0 };
 
         // The vector of a copy that goes on passes over what the rest of that copy must bring.
         var ownStart = Math.Min(starts.GetValueOrDefault(self), resume?.StartTime > 0 ? positions.Confirmed.GetValueOrDefault(peer) : double.MaxValue);
 
+        // So does a vector that comes from lost writes, if the edge has written below their versions since its rollback.
+        var ownAtPeer = (After: positions.Floor.GetValueOrDefault(self), UpTo: ownStart);
+        if (ownAtPeer.After > positions.TrimmedTo) ownStart = Math.Min(ownStart, positions.TrimmedTo);
+
         // A settled change has reached every hub. To send it again could bring back a row whose tombstone is purged.
         ownStart = Math.Max(ownStart, positions.SettledTo);
-        if (context.Rows?.Edge == self) plan = plan with { OnlyOrigin = self, OwnStart = ownStart };
+        if (context.Rows?.Edge == self) plan = plan with { OnlyOrigin = self, OwnStart = ownStart, OwnAtPeer = ownAtPeer };
         else if (context.Rows is not null) confirmed = positions.Confirmed.GetValueOrDefault(peer);
 
         // A peer that follows this log by position misses what was trimmed, and what lies before a copy that it confirms (rule 49).
@@ -94,9 +99,10 @@ internal sealed class SendingToOurs : SendingDialect
             // What was copied so far is as of the request's vector, and the rest will be as of this node's vector. So the stream goes on from the smaller of
             // the two.
             var onwards = plan with { Starts = ReceivingCopy.Smaller(starts, positions.CopyVector) };
-            if (!BelowFloor(onwards, positions, out _))
+            var hasMissedPositions = positions.TrimmedTo > resume.StartTime && !plan.ByPosition(positions).IsNone;
+            if (!BelowFloor(onwards, positions, out _) && !hasMissedPositions)
             {
-                onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime), RowsAfter = resume.StartTime };
+                onwards = onwards with { After = ScanStart(onwards, positions, resume.StartTime), RowsAfter = resume.StartTime, Passed = resume.StartTime };
                 var place = new CopyPlace(resume.Table, resume.After);
                 return new SendAnswer.Copy(
                     new CopyPlan(place, positions.CopyVector, resume.StartTime, onwards, onwards.After) { Since = since },
@@ -117,11 +123,16 @@ internal sealed class SendingToOurs : SendingDialect
             return whole with { IsForDecided = positions.Floor.Any(at => Agreement.AgreedOrigin.Is(at.Key) && starts.GetValueOrDefault(at.Key) < at.Value) };
         }
 
-        return new SendAnswer.Stream(GoingOn(plan with { RowsAfter = confirmed, Passed = positions.Confirmed.GetValueOrDefault(peer) }));
+        return new SendAnswer.Stream(GoingOn(plan with { RowsAfter = confirmed }));
 
         SendPlan GoingOn(SendPlan asked) =>
             RelayedMessages.Including(asked with { After = ScanStart(asked, positions, confirmed) }, request.Entries[0].MessagesTo, positions);
     }
+
+    /// <summary>Stands for the position of a peer that has confirmed none. Its vector shows which of the changes that came out of order it must lack.</summary>
+    private static double BeforeLackedChanges(SendPlan plan, ReplicationPositions positions) => positions.Seen
+        .Where(seen => plan.Wants(seen.Key) && plan.Starts.GetValueOrDefault(seen.Key) < seen.Value)
+        .Select(seen => plan.Starts.GetValueOrDefault(seen.Key)).Append(positions.Head).Min();
 
     /// <summary>An edge keeps a row that a copy lacks if the hub's vector was behind it. So when a copy has raised that vector, the edge gets another.</summary>
     private static bool HasMissed(SendPlan plan, ReplicationPositions positions, NodeName peer) =>
@@ -135,7 +146,7 @@ internal sealed class SendingToOurs : SendingDialect
     {
         // What waits in quarantine is not in the rows. It lies before the head in the log, so the stream must begin early enough to bring it.
         var vector = CopyPlan.VectorOfAll(positions, self);
-        var then = plan with { Starts = vector };
+        var then = plan with { Starts = vector, Passed = positions.Head };
         then = then with { After = ScanStart(then, positions, positions.Head) };
 
         // The peer takes a copy with the start position of its interrupted one for a continuation, and would keep the older vector.

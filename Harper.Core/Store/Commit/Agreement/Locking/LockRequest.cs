@@ -43,7 +43,7 @@ internal enum LockWait : byte
 /// </summary>
 internal sealed record LockRequest(LockStep Step)
 {
-    private const byte CreditFlag = 1, CountersFlag = 2, OptimisticFlag = 4, UncheckedFlag = 8, DrawFlag = 16, RowFlag = 32;
+    private const byte CreditFlag = 1, CountersFlag = 2, OptimisticFlag = 4, UncheckedFlag = 8, DrawFlag = 16, RowFlag = 32, SupersedesFlag = 64;
 
     public Guid Session { get; set; }
 
@@ -86,6 +86,9 @@ internal sealed record LockRequest(LockStep Step)
     /// <summary>The statement reads only the rows that it locks, so the grant need only name their version. An older leader ignores it.</summary>
     public bool ReadsOnlyLockedRows { get; init; }
 
+    /// <summary>For writes with DDL: their <see cref="SupersededVersion"/>. An older leader ignores it.</summary>
+    public double Supersedes { get; init; }
+
     public bool HoldsAny => Depth > 0 || !OfSession.IsEmpty;
 
     public bool HasWrites => Step is LockStep.Write or LockStep.Commit;
@@ -101,11 +104,13 @@ internal sealed record LockRequest(LockStep Step)
         to.Number(Batches.Length);
         foreach (var batch in Batches) Write(to, batch);
         var flags = (WantsCredit ? CreditFlag : 0) | (WantsCounters ? CountersFlag : 0) | (IsOptimistic ? OptimisticFlag : 0)
-            | (UncheckedTables.IsEmpty ? 0 : UncheckedFlag) | (Draw is null ? 0 : DrawFlag) | (ReadsOnlyLockedRows ? RowFlag : 0);
+            | (UncheckedTables.IsEmpty ? 0 : UncheckedFlag) | (Draw is null ? 0 : DrawFlag) | (ReadsOnlyLockedRows ? RowFlag : 0)
+            | (Supersedes > 0 ? SupersedesFlag : 0);
         if (flags != 0) to.Byte((byte)flags);
         if (!UncheckedTables.IsEmpty) to.Number(UncheckedTables.Length);
         foreach (var table in UncheckedTables) to.Text(table);
         Draw?.WriteTo(to);
+        if (Supersedes > 0) to.Double(Supersedes);
     }
 
     public static LockRequest Read(ref ByteParser parser)
@@ -136,6 +141,7 @@ internal sealed record LockRequest(LockStep Step)
             IsOptimistic = (flags & OptimisticFlag) != 0,
             UncheckedTables = tables,
             Draw = (flags & DrawFlag) == 0 ? null : SequenceDraw.Read(ref parser),
+            Supersedes = (flags & SupersedesFlag) == 0 ? 0 : parser.Double(),
         };
     }
 

@@ -42,6 +42,9 @@ internal readonly record struct RowSearch(TableDefinition Table, Func<RowSpace, 
     /// <summary>Null for a unique attribute of a schema file.</summary>
     public (RowLookup Lookup, ReadOnlyMemory<byte>[] Values)? Sought { get; private init; }
 
+    /// <summary>The write gives a row this unique value, and locks it.</summary>
+    public bool IsOfLockedValue { get; init; }
+
     public static RowSearch Of(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values) =>
         new(table, rows => rows.Find(table, lookup, values).Select(row => row.Key)) { Sought = (lookup, values) };
 }
@@ -124,7 +127,7 @@ internal sealed class RequiredLocks(DatabaseName database)
     {
         AddTable(table, LockMode.RowExclusive);
         var wanted = WantedLock.OfValue(database, table.Name, constraint, value.Span);
-        if (PositionOf(wanted.Name) < 0) Lookups.Add(search);
+        if (PositionOf(wanted.Name) < 0) Lookups.Add(search with { IsOfLockedValue = true });
         Add(new RequiredLock(wanted, table, LockPurpose.TableOrValue));
     }
 

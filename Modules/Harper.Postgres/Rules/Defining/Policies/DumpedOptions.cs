@@ -58,7 +58,8 @@ internal static class DumpedOptions
     {
         if (!table.IsAgreed) yield return $"{Consistency.Field} = eventual";
         if (table.HasLocalConstraints) yield return TableOptions.LocalConstraints;
-        if (table.Residency is { Rule: var rule } && rule != Residency.ResidencyRule.Unset) yield return $"residency = {StoredText.Literal(rule.Json)}";
+        if (table.Residency is { Rule: var rule } && rule.Json != Residency.ResidencyRule.Unset.Json)
+            yield return $"residency = {StoredText.Literal(rule.Json)}";
         if (table.Declaration is { } declared && CounterOption.Written(declared) is { } counters) yield return counters;
         if (table.Declaration is { IsExported: true }) yield return "export = true";
         if (ReadLeaseOption.Of(table) is { } leases) yield return $"{ReadLeaseOption.Field} = {(leases ? "true" : "false")}";

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Agreement;
+using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
@@ -32,6 +33,7 @@ internal static class TableOptions
                 : name == CounterOption.Name ? CounterOption.Applied(table, value)
                 : name is not (Consistency.Field or Residency or Constraints) ? throw PgError.BadArgument($"unrecognized parameter \"{SqlText.Short(name)}\"")
                 : isNew || (name != Residency && before.Residency is null) ? table with { Placement = With(table.Placement, name, value) }
+                : name == Residency ? throw PgError.NotServed("changing the residency of a table", "use the operation set_residency")
                 : throw PgError.NotServed($"changing the {name} of a table", "create another one, and fill it with INSERT");
         }
 
@@ -59,7 +61,7 @@ internal static class TableOptions
         foreach (var key in table.ForeignKeys.Except(before?.ForeignKeys ?? []))
         {
             var parent = schema.Table(key.Table)!;
-            if (!parent.Placement.HasConstraints) throw Refused("a foreign key to", parent.Name);
+            if (!parent.Placement.HasConstraints) throw Refused("a foreign key to", parent);
             if (table.Placement.HasConstraints && table.Placement != parent.Placement)
                 throw PgError.NotServed($"a foreign key from \"{table.Name}\" to \"{parent.Name}\"", "give both tables the same consistency");
         }
@@ -67,28 +69,28 @@ internal static class TableOptions
         CounterOption.RefuseInvalid(table);
         if (table.Placement.IsByCluster) return;
         if (table.IsMaterializedView) throw PgError.NotServed("an eventually consistent or sharded materialized view");
-        if (table.ReadLeases == true) throw Refused("read leases for", table.Name, canBeLocal: false);
+        if (table.ReadLeases == true) throw Refused("read leases for", table, canBeLocal: false);
         if (table.Placement.HasLocalConstraints) return;
         // A merge would combine the inputs of two nodes with the result of one.
-        if (table.HasGenerated) throw Refused("a generated column in", table.Name);
-        if (table.Triggers is not null) throw Refused("a trigger on", table.Name);
-        if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table.Name);
+        if (table.HasGenerated) throw Refused("a generated column in", table);
+        if (table.Triggers is not null) throw Refused("a trigger on", table);
+        if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table);
         if (table.Columns.Any(column => column.MayDraw))
-            throw Refused("a serial or an identity in", table.Name);
-        if (table.Indexes.Any(index => index.Role is not (IndexRole.Plain or IndexRole.PrimaryKey))) throw Refused("UNIQUE in", table.Name);
+            throw Refused("a serial or an identity in", table);
+        if (table.Indexes.Any(index => index.Role is not (IndexRole.Plain or IndexRole.PrimaryKey))) throw Refused("UNIQUE in", table);
         if (table is { PrimaryKey: not null, Key: TableDeclaration.HiddenKey })
-            throw Refused("a primary key of several columns, or of this type, in", table.Name);
+            throw Refused("a primary key of several columns, or of this type, in", table);
 
         // Two nodes may each change one column rightly, and their changes are merged.
-        if (table.Checks.Any(check => check.Condition.Columns.Length > 1)) throw Refused("a CHECK of several columns in", table.Name);
+        if (table.Checks.Any(check => check.Condition.Columns.Length > 1)) throw Refused("a CHECK of several columns in", table);
         if (before is null or { Life.Began: 0 } || before.Placement != table.Placement) return;
-        if (isRewritten) throw Refused("a change that rewrites the rows of", table.Name);
+        if (isRewritten) throw Refused("a change that rewrites the rows of", table);
 
         // A node that is away goes on taking rows by the rules that it knows.
         var isStricter = table.Checks.Length > before.Checks.Length
             || table.Checks.Any(check => !before.Checks.Any(old => old.Name == check.Name || old.Condition == check.Condition))
             || table.Columns.Any(column => column.IsRequired && !before.Columns.Any(old => old.Number == column.Number && old.IsRequired));
-        if (isStricter) throw Refused("a later NOT NULL or CHECK in", table.Name);
+        if (isStricter) throw Refused("a later NOT NULL or CHECK in", table);
     }
 
     /// <summary>Comes before the check of replication filters, whose remedy would not help.</summary>
@@ -114,10 +116,24 @@ internal static class TableOptions
         throw PgError.NotServed($"{feature} while {older} may run a release before 0.5.0", "upgrade and connect all nodes");
     }
 
-    private static OperationError Refused(string what, string table, bool canBeLocal = true) => PgError.NotServed(
-        $"{what} the table \"{table}\"",
-        $"the table is eventually consistent, and this needs a table created WITH ({Consistency.Field} = '{Consistency.Cluster}')"
-        + (canBeLocal ? $", or WITH ({LocalConstraints}), which each node checks against its own rows" : ""));
+    /// <summary>A rule from <c>set_residency</c> is not in the declaration, so a conversion would discard it and copy the rows to all nodes.</summary>
+    public static void RefuseShardedConversion(TableChange change, DatabaseCatalog catalog)
+    {
+        if (change is not { IsConversion: true, Before: { } before }) return;
+        if (catalog.Find(new TableName(before.Life.Table))?.Residency?.Rule is not { } rule) return;
+        if (!rule.IsOfApplication && rule.Placements.All(placement => placement.IsEverywhere)) return;
+        throw PgError.NotServed(
+            $"changing the consistency or constraints of the sharded table \"{before.Name}\"",
+            "first store it on all nodes, with the operation set_residency and replicateTo=0");
+    }
+
+    private static OperationError Refused(string what, TableDeclaration table, bool canBeLocal = true)
+    {
+        var remedy = $"the table is eventually consistent, and this needs a table created WITH ({Consistency.Field} = '{Consistency.Cluster}')";
+        if (canBeLocal) remedy += $", or WITH ({LocalConstraints}), which each node checks against its own rows";
+        if (table.Placement.Residency is not null) remedy += "; such a table cannot be sharded";
+        return PgError.NotServed($"{what} the table \"{table.Name}\"", remedy);
+    }
 
     private static TablePlacement With(TablePlacement placement, string option, string? value)
     {

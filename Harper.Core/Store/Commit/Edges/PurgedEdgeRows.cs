@@ -1,0 +1,52 @@
+using Harper.Core.Commit;
+using Harper.Core.Membership;
+using Harper.Core.Positions;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Edges;
+
+/// <summary>Removes what a copy from an edge brings of a row that this hub has deleted and purged, or may have (rules 22, 50).</summary>
+internal static class PurgedEdgeRows
+{
+    private const string DeletedOrWithheld = "a restored edge had this row, which was either deleted or not sent under its former filter";
+
+    /// <param name="changes">The changes of one row.</param>
+    public static void LeaveOut(CommitGroup group, CommitRequest.FilteredRows request, List<CopiedChange> changes)
+    {
+        var (positions, edge) = (group.Positions, request.Via);
+        if (changes.Count == 0 || positions.Copy is not { Purges: { } purges } copy || copy.Source != edge) return;
+        var isStale = purges.IsStale || positions.PeerIncarnations.GetValueOrDefault(edge, copy.SourceIncarnation) != copy.SourceIncarnation
+            || PurgeState.IsRolledBack(positions, edge, positions.Through.SetItem(group.State.Self, copy.Vector.GetValueOrDefault(group.State.Self)));
+
+        // A resync also replays the log of an edge that was once restored, including writes to rows that were deleted since.
+        isStale |= copy.IsResync && request.Sweep is null;
+        if (copy.IsResync && !isStale) return;
+
+        // An edge's rows may be older than any purge here, whatever its vector says.
+        var purged = PurgedRows.In(group, edge, copy with { Purges = purges with { IsStale = true } }, compared: null);
+        if (purged is not null) RemovePurged(group, request.Filter, changes, purged, isStale);
+        RepairedRows.QuarantineOnHub(group, request, changes, purged);
+    }
+
+    private static void RemovePurged(CommitGroup group, RowFilter filter, List<CopiedChange> changes, PurgedRows purged, bool isStale)
+    {
+        var (first, edge) = (changes[0].Change, filter.Edge);
+        var row = group.Find(group.State.FindRows(first.Table)!, first.Key);
+        changes.RemoveAll(copied => copied.Stamp.Origin != edge && purged.WouldResurrect(row, copied));
+
+        // The edge's own old writes may be ones that it has kept to itself, under another filter or before the row became its own.
+        if (!isStale || changes.FindAll(copied => purged.WouldResurrect(row, copied)) is not [_, ..] old) return;
+        var isSameFilter = group.Positions.Taken.GetValueOrDefault(edge, TableFilter.All).Allows(first.Table);
+        if (old.Count < changes.Count)
+        {
+            // The edge has written to the row since its rollback. The older writes were sent if they had matched the filter by themselves.
+            var wereSent = isSameFilter && filter.ConditionOf(first.Table, toEdge: false)?.Matches(EdgeResolution.Merged(row.Table, null, old)) != false;
+            if (wereSent) changes.RemoveAll(copied => purged.WouldResurrect(row, copied));
+            return;
+        }
+
+        foreach (var copied in isSameFilter ? [] : old) QuarantineResolution.SetDoubtedAside(group, copied, edge, DeletedOrWithheld);
+        EdgeResolution.LogRefusal(group, changes[^1]);
+        changes.Clear();
+    }
+}
