@@ -43,6 +43,10 @@ budget() {
   local -A unit=([s]=1 [m]=60 [h]=3600)
   export HARPER_BUDGET_SECONDS=$((BASH_REMATCH[1] * ${unit[${BASH_REMATCH[2]}]}))
 }
+# A soak is one long process that allocates on all cores. Profile-guided optimization and a heap for each core make it faster.
+tune_for_soak() {
+  export DOTNET_TieredPGO=1 DOTNET_gcServer=1 DOTNET_GCDynamicAdaptationMode=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=8000000
+}
 simulate() { tier=quick; export HARPER_LONG=1; selection+=(--filter-method "Harper.Tests.Simulation.SoakSpecs.$1*"); }
 while [ $# -gt 0 ]; do case $1 in
   --core) tier=quick; choose Core; choose Simulation; shift;;
@@ -50,7 +54,7 @@ while [ $# -gt 0 ]; do case $1 in
   --slow) tier=slow; shift;;
   --build) tier=slow only_build=1; shift;;
   --long) export HARPER_LONG=1; shift; [[ ${1:-} != [0-9]* ]] || { budget "$1"; shift; };;
-  --soak) budget "${2:-}"; simulate Fresh_seeds; shift 2;;
+  --soak) budget "${2:-}"; simulate Fresh_seeds; tune_for_soak; shift 2;;
   --seed) export HARPER_SEED=${2:?--seed needs a seed}; simulate The_named_seeds; shift 2;;
   --races) export HARPER_SHUFFLE=${HARPER_SHUFFLE:-$RANDOM} HARPER_SLOW_LINKS=${HARPER_SLOW_LINKS:-4}; shift;;
   --) shift; break;;

@@ -242,6 +242,32 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     }
 
     [Fact]
+    public void The_rows_of_a_stage_should_reach_the_table_whose_declaration_was_copied_before_them()
+    {
+        using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
+        Decide(Stage().Swap.Writes);
+        other.Now = _node.Now;
+
+        // The copy has no tombstone of the stage, as after a purge.
+        using var source = _node.Engine.OpenView(_node.Now);
+        using var rows = source.ScanRows(source.Catalog.FindStored(HiddenTables.Schema)!);
+        while (rows.MoveNext())
+        {
+            var changes = RowChanges.Of(HiddenTables.Schema, CopyWalk.Owned(rows.Key), rows.Row);
+            if (rows.Row.Alive) other.Commit(new CommitRequest.MergeRows(changes, _node.Name));
+        }
+
+        var previous = 0d;
+        foreach (var entry in _node.Log())
+        {
+            other.Receive(entry.Stamp.Origin, entry.Stamp.Version, previous, [.. entry.Changes.Select(logged => logged.Change)]);
+            previous = entry.Stamp.Version;
+        }
+
+        Assert.Equal(1, other.Engine.Counts.Rows[Pets]);
+    }
+
+    [Fact]
     public void A_node_that_rejoins_should_keep_the_declarations_of_the_tables_that_stay_on_it()
     {
         Decide(Stage().Swap.Writes);

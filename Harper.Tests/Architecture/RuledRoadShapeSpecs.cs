@@ -37,6 +37,9 @@ public sealed partial class RuledRoadShapeSpecs
         // It looks only whether a row that the caller locks has a write intent.
         "IntentWaits",
 
+        // It reads only the versions of the rows that the caller writes.
+        "PgLocks/Commits",
+
         // They check keys and versions among all rows. IntentPolicy decides which of them a large transaction may change and return.
         "LatestRows", "IntentSteps",
 

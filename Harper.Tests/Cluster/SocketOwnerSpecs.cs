@@ -15,6 +15,7 @@ public sealed class SocketOwnerSpecs : ScriptedPeerSpecBase
     public async Task A_call_to_another_node_should_show_in_the_tree_and_fail_with_its_actor()
     {
         var node = await StartAsync(Here);
+        await UntilOwnerRunsAsync(node);
         Listen(There);
         var call = node.TryCallAsync(new { operation = "add_node", url = $"ws://{There}:9933" });
         await using var socket = await DialledAsync();
@@ -31,6 +32,7 @@ public sealed class SocketOwnerSpecs : ScriptedPeerSpecBase
     public async Task A_socket_on_which_a_peer_runs_operations_should_show_in_the_tree_until_it_ends()
     {
         var node = await StartAsync(Here, There);
+        await UntilOwnerRunsAsync(node);
         await using var socket = await Network.DialAsync(There, Here);
         await socket.SendAsync(new ControlFrame.OperationRequest(1, """{"operation":"node_time"}"""u8.ToArray()));
         await node.ChildAsync(Calls, $"answering-{There}-");
@@ -43,6 +45,10 @@ public sealed class SocketOwnerSpecs : ScriptedPeerSpecBase
     {
         while (await socket.ReceiveAsync(default) is not null) { }
     }
+
+    /// <summary>A socket that opens before then gets no actor.</summary>
+    private static Task UntilOwnerRunsAsync(ClusterNode node) =>
+        Wait.UntilAsync(async () => await node.Running.Admin.FindAsync(Calls, Wait.Deadline, default) is not null, "the owner of the sockets has started");
 
     private static Task UntilNoCallsAsync(ClusterNode node) => Wait.UntilAsync(async () => await node.ChildrenAsync(Calls) is [], "no call is left");
 }

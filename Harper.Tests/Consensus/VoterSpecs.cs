@@ -1,3 +1,4 @@
+using System.Net;
 using Harper.Actors.Consensus;
 using Harper.Tests.Support;
 using Xunit;
@@ -42,8 +43,12 @@ public sealed class VoterSpecs
         await AssertHeldAsync(rest[1], first);
         await UntilAlarmAsync(leader, "there is no majority");
         await AssertRefusedAsync(leader, "reaches 1 of 3 voters");
+        await UntilProbeAsync(leader, "/ready?strict", HttpStatusCode.OK);
+        await UntilProbeAsync(leader, "/ready?strict&quorum", HttpStatusCode.ServiceUnavailable);
+        await UntilProbeAsync(rest[0], "/ready?strict&quorum", HttpStatusCode.OK);
         cluster.Mend(leader);
         await AssertHeldAsync(leader, second);
+        await UntilProbeAsync(leader, "/ready?strict&quorum", HttpStatusCode.OK);
 
         var third = await SetBackAsync(rest[0], rest[1], nodes);
         Assert.True(first.Fence < second.Fence && second.Fence < third.Fence);
@@ -81,6 +86,14 @@ public sealed class VoterSpecs
         await UntilVotersAsync(nodes);
         return grant;
     }
+
+    private static Task UntilProbeAsync(LocalNode node, string path, HttpStatusCode expected) => Wait.UntilAsync(
+        async () =>
+        {
+            using var probe = await node.Client.GetAsync(new Uri(path, UriKind.Relative));
+            return probe.StatusCode == expected;
+        },
+        $"{path} on {node.Address} answers {expected}");
 
     /// <summary>One node is gone, and another comes back without its log. The two must not take themselves for a majority.</summary>
     private static async Task LoseMajorityAsync(LocalNode[] nodes, Grant held)

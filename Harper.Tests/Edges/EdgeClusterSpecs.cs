@@ -73,6 +73,9 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         object[] withoutOrders = [new { database = "system" }, new { database = "data", excludeTables = new[] { "orders" } }];
         await SetDirectionsAsync("add_node", sendsAtFirst ? everything : withoutOrders);
         await HasAsync(edge, 1, 2);
+
+        // If the edge was still empty when the hub copied from it, the hub confirms that copy only with the next write.
+        await edge.WriteAsync("data", "prices", 1);
         await Wait.UntilAsync(() => SendsOrders() == sendsAtFirst, "the hub has copied what the edge sends");
         if (sendsAtFirst) await SetDirectionsAsync("update_node", withoutOrders);
         await Wait.UntilAsync(() => !SendsOrders(), "the edge withholds the table");

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
@@ -80,6 +81,198 @@ public sealed class EdgeRecoverySpecs
         Assert.Equal((true, new Stamp(Now, Raft)), (rows.Changes.Single().IsStub, rows.RowStamps.Single()));
     }
 
+    /// <summary>A repaired voter has its Raft position back once it has replayed its log.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_hub_should_copy_a_strongly_consistent_table_to_its_edge_only_after_its_repair(bool isRepairing)
+    {
+        var hub = Open(Hub);
+        Take(hub, Other, new(Now - 10, Raft), Put(1, store: 1));
+        if (isRepairing) hub.Commit([new CommitRequest.Positions([new PositionUpdate.RowsLost()])], Now);
+        var tables = hub.Catalog.Tables.ToFrozenDictionary(table => table.Key, table => table.Value with { AgreedSince = 1 });
+
+        var waits = AgreedGuard.IsBehindEdge(hub.Positions, new DatabaseCatalog(DatabaseName.Data, tables), Filter, [new Stamp(Now - 20, Raft)]);
+
+        Assert.Equal(isRepairing, waits);
+    }
+
+    [Fact]
+    public void A_row_with_a_folded_counter_should_return_whole_to_the_edge_that_has_moved_it_out()
+    {
+        var edge = Open(Edge);
+        var (key, created) = (KeyCodec.FromNumber(1), new Stamp(Now - 30, Hub));
+        Take(edge, Hub, created, Put(1, store: 1));
+        var moved = Write(edge, Patch(1, "store", 2));
+        var leaving = new FilteredChange(new(new Change(Table, key, ChangeKind.Delete, EncodedRecord.Empty), moved), Leaves: true);
+        edge.Commit([new CommitRequest.Positions([new PositionUpdate.Given(Hub, TableFilter.All), new PositionUpdate.Confirmed(Hub, moved.Version)])], Now);
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [leaving], null)], Now);
+        Assert.Equal("", TextOf(edge, 1));
+
+        var folded = new Row(created, true, Value("n", 7), [], [CounterWatermarks.Of("n", new(Now - 20, Hub))], null);
+        var returned = RowMerge.Apply(folded, Patch(1, "store", 1), new(Now + 10, Hub), default).Row!;
+        Bring(edge, Hub, null, [.. CounterWatermarks.ChangesOf(Table, key, returned)]);
+
+        Assert.Equal("n=7 store=1", TextOf(edge, 1));
+    }
+
+    [Fact]
+    public void A_peer_that_has_confirmed_nothing_should_get_the_rows_that_an_edge_has_sent_out_of_order()
+    {
+        var hub = Open(Hub);
+        Bring(hub, Edge, null, new CopiedChange(Put(1, store: 1), new(Now - 10, Edge)));
+        var request = new ControlFrame.SubscriptionRequest([new SubscriptionEntry(Hub, 0)], []);
+
+        var answer = new SendingToOurs().Plan(ContextOf(Hub, Other), Other, request, hub.Positions, null, null);
+
+        Assert.Single(hub.ReadLog(Assert.IsType<SendAnswer.Stream>(answer).Plan.After, int.MaxValue).Transactions);
+    }
+
+    /// <summary>Its clock was ahead when it wrote the changes that it has lost, so the hub's vector passes over the new one.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_rolled_back_edge_should_keep_a_new_row_that_is_older_than_its_lost_writes(bool isRestored)
+    {
+        var edge = Open(Edge);
+        if (isRestored) edge.Commit([new CommitRequest.Positions([new PositionUpdate.Restored()])], Now);
+        Write(edge, Put(1, store: 1));
+        edge.Commit([new CommitRequest.OwnWritesAhead(Now + 50_000, Hub)], Now);
+
+        Bring(edge, Hub, Sweep((Edge, Now + 50_000)) with { TakenUpTo = Now + 50_000 });
+
+        Assert.Equal("store=1", TextOf(edge, 1));
+    }
+
+    [Fact]
+    public void A_rolled_back_edge_should_keep_such_a_row_after_its_recovery_until_a_hub_can_have_it()
+    {
+        var store = new MemoryStore();
+        Open(Edge, store);
+        var edge = DatabaseEngine.Open(store, DatabaseName.Data, Edge, EngineSettings.Default, Now, Guid.NewGuid);
+        Write(edge, Put(1, store: 1));
+        edge.Commit([new CommitRequest.OwnWritesAhead(Now + 50_000, Hub), new CommitRequest.OwnWritesBack()], Now);
+
+        Bring(edge, Hub, Sweep((Edge, Now + 50_000)) with { TakenUpTo = Now + 50_000 });
+
+        Assert.Equal("store=1", TextOf(edge, 1));
+    }
+
+    [Theory]
+    [InlineData(Now - 20, 1)]
+    [InlineData(Now - 10, 0)]
+    public void A_hub_should_relay_a_copied_increment_only_to_a_peer_whose_vector_lacks_it(double atPeer, int expected)
+    {
+        var hub = Open(Hub);
+        var increment = Support.Records.Patch("k", ("n", Support.Records.Add(3))) with { Table = Table };
+        hub.Commit([new CommitRequest.CopyChunk([new(increment, new(Now - 10, Other))], CopyFrom(Other))], Now);
+        var plan = new SendPlan(0, Vector((Other, atPeer)), ByVersion: true, OnlyStarts: false, [], Ends: [], TableFilter.All);
+
+        var sent = new LogSelection(plan, Hub).Select(hub.ReadLog(0, int.MaxValue), hub.Catalog, [], drained: true).Send;
+
+        Assert.Equal(expected, sent.Length);
+    }
+
+    [Fact]
+    public void A_hub_should_relay_a_copied_increment_that_it_had_rejected()
+    {
+        var (hub, stamp) = (Open(Hub), new Stamp(Now - 10, Edge));
+        var increment = Patch(1, "n", 0) with { Value = new(new Shape(["n"]), Counter.EncodeAdd(3)) };
+        Take(hub, Other, new(Now - 20, Other), Put(1, store: 2));
+        Take(hub, Edge, stamp, increment);
+        var rejectedAt = hub.Positions.Head;
+
+        hub.Commit([new CommitRequest.CopyChunk([new(increment, stamp)], CopyFrom(Other))], Now);
+
+        var plan = new SendPlan(rejectedAt, hub.Positions.Through, ByVersion: true, OnlyStarts: false, [], Ends: [], TableFilter.All);
+        Assert.Single(new LogSelection(plan, Hub).Select(hub.ReadLog(rejectedAt, int.MaxValue), hub.Catalog, [], drained: true).Send);
+    }
+
+    [Theory]
+    [InlineData(Now - 30, true)]
+    [InlineData(Now - 10, false)]
+    public void A_copy_of_filtered_tables_should_resume_only_if_the_log_reaches_back_to_its_start(double trimmedTo, bool isResumed)
+    {
+        var resume = new CopyResume(Now - 20, Table, KeyCodec.FromNumber(1), CopyWalk.OrderVersion) { Number = 1 };
+        var request = new ControlFrame.SubscriptionRequest([new SubscriptionEntry(Hub, 0) { CopyResume = resume }], []);
+
+        var answer = new SendingToOurs().Plan(ContextOf(Hub, Other), Other, request, HubPositions with { TrimmedTo = trimmedTo }, null, null);
+
+        Assert.Equal(isResumed, Assert.IsType<SendAnswer.Copy>(answer).Plan.Start.Table == Table);
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(Now, 1)]
+    public void A_hub_should_return_a_new_row_only_to_an_edge_that_may_have_heard_of_its_rejection(double appliedByEdge, int expected)
+    {
+        var hub = Open(Hub);
+        Take(hub, Edge, new(Now - 10, Edge), Put(1, store: 1));
+        using var view = hub.OpenView(Now);
+        var plan = new SendPlan(0, [], ByVersion: true, OnlyStarts: false, [Edge], Ends: [], TableFilter.All) { Rows = Filter, AppliedByEdge = appliedByEdge };
+        var selection = new LogSelection(plan, Hub) { Rows = new RowSifting(Filter, plan, Hub, view.ReadRow) };
+
+        Assert.Equal(expected, selection.Select(hub.ReadLog(0, int.MaxValue), hub.Catalog, [], drained: true).Send.Length);
+    }
+
+    [Fact]
+    public void A_hub_that_recovers_its_writes_from_one_edge_should_also_copy_from_the_other()
+    {
+        var hub = Open(Hub);
+        PositionUpdate[] second = [new PositionUpdate.FiltersRows(Other, new(Other, Where, Where)), new PositionUpdate.PeerIncarnation(Other, Guid.NewGuid())];
+        hub.Commit([new CommitRequest.Positions([.. second]), new CommitRequest.OwnWritesAhead(Now - 10, Edge)], Now);
+        hub.Commit([new CommitRequest.CopyComplete(CopyFrom(Edge, (Hub, Now - 10)), null)], Now);
+
+        hub.Commit([new CommitRequest.OwnWritesAhead(Now - 10, Other)], Now);
+
+        Assert.True(PeerMarks.HasLostOf(hub.Positions, Other));
+    }
+
+    [Theory]
+    [InlineData(true, "n=7")]
+    [InlineData(false, "")]
+    public void A_rolled_back_edge_should_not_bring_back_the_values_of_a_purged_row(bool writesAgain, string expected)
+    {
+        var (hub, put) = (Open(Hub), new CopiedChange(Put(1, store: 1), new(Now - 30, Edge)));
+        hub.Commit([new CommitRequest.CopyComplete(CopyFrom(Edge), null)], Now);
+        Take(hub, Edge, put.Stamp, put.Change);
+        Take(hub, Other, new(Now - 20, Other), put.Change with { Kind = ChangeKind.Delete, Value = EncodedRecord.Empty });
+        hub.Commit([new CommitRequest.Settle(Now - 10)], Now);
+
+        // Without a new write, the filter has changed instead, so the row may never have been sent.
+        if (!writesAgain) hub.Commit([new CommitRequest.Positions([new PositionUpdate.TakesLess(Edge, TableFilter.None)])], Now);
+        var stale = CopyFrom(Edge) with { Purges = new PurgeState([], TableFilter.All, TableFilter.All) { IsStale = true } };
+        hub.Commit([new CommitRequest.CopyChunk([], stale) { IsStart = true }], Now);
+        Bring(hub, Edge, null, writesAgain ? [put, new(Patch(1, "n", 7), new(Now - 5, Edge))] : [put]);
+
+        Assert.Equal((expected, writesAgain ? 0 : 1), (TextOf(hub, 1), hub.Counts.QuarantinedTransactions));
+    }
+
+    [Fact]
+    public void An_edge_should_add_an_increment_that_it_has_settled_without()
+    {
+        var (edge, put) = (Open(Edge), new CopiedChange(Put(1, store: 1), new(Now - 30, Hub)));
+        Take(edge, Hub, put.Stamp, put.Change);
+        edge.Commit([new CommitRequest.Settle(Now - 10)], Now);
+
+        Bring(edge, Hub, null, put, new(Patch(1, "n", 0) with { Value = new(new Shape(["n"]), Counter.EncodeAdd(3)) }, new(Now - 20, Hub)));
+
+        Assert.Equal("n=3 store=1", TextOf(edge, 1));
+    }
+
+    [Fact]
+    public void An_edge_should_refuse_a_copy_from_before_a_commit_that_only_its_rows_show() =>
+        Assert.True(AgreedGuard.HasOvertaken(SessionScenes.WithHistory with { Seen = Vector((Raft, Now)) }, Vector((Raft, Now - 10))));
+
+    [Fact]
+    public void A_rolled_back_edge_should_repeat_a_copy_whose_hub_still_defers_its_lost_writes()
+    {
+        var edge = Open(Edge);
+        edge.Commit([new CommitRequest.OwnWritesAhead(Now - 10, Hub)], Now);
+        Bring(edge, Hub, Sweep() with { Received = Vector((Edge, Now - 10)) });
+        Assert.True(edge.Positions.Hubs.GetValueOrDefault(Hub).NeedsCopy);
+    }
+
     [Fact]
     public void An_edge_should_copy_its_filtered_tables_after_it_has_applied_a_deferred_change()
     {
@@ -93,6 +286,20 @@ public sealed class EdgeRecoverySpecs
         Assert.Contains(session.On(ReceivingEvent.Tick.Instance).Last, effect => effect is ReceivingEffect.AskTurn { Copy: true });
         edge.Commit([new CommitRequest.CopyChunk([], CopyFrom(Hub)) { IsStart = true }], Future);
         Assert.False(edge.Positions.Hubs[Hub].NeedsCopy);
+    }
+
+    [Fact]
+    public void A_deferred_patch_should_not_recreate_a_row_that_has_left_the_edge()
+    {
+        var edge = Open(Edge);
+        Bring(edge, Hub, null, new CopiedChange(Put(1, store: 1), new(Now - 10, Other)));
+        Take(edge, Hub, new(Future, Hub), Patch(1, "n", 7));
+        var leaving = new CopiedChange(Put(1, store: 1) with { Kind = ChangeKind.Delete }, new(Future + 1, Hub));
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [new(leaving, Leaves: true)], null)], Now);
+
+        edge.Commit([new CommitRequest.ReleaseQuarantine()], Future);
+
+        Assert.Equal("", TextOf(edge, 1));
     }
 
     [Fact]
@@ -184,10 +391,10 @@ public sealed class EdgeRecoverySpecs
     }
 
     [Theory]
-    [InlineData(true, false, "")]
-    [InlineData(false, false, "store=1")]
-    [InlineData(true, true, "store=1")]
-    public void A_repaired_edge_should_remove_a_restored_row_only_if_it_knows_that_it_has_sent_it(bool wasSent, bool losesMetadata, string expected)
+    [InlineData(true, false, 0)]
+    [InlineData(false, false, 1)]
+    [InlineData(true, true, 1)]
+    public void A_repaired_edge_should_quarantine_a_restored_row_unless_it_knows_that_it_has_sent_it(bool wasSent, bool losesMetadata, int quarantined)
     {
         // The write is older than the filter, so its log entry does not say whether it is sent.
         var store = new MemoryStore();
@@ -204,13 +411,13 @@ public sealed class EdgeRecoverySpecs
         Assert.Equal("store=1", TextOf(edge, 1));
         Assert.False(edge.Positions.Taken[Hub].Allows(Table));
         Bring(edge, Hub, sweep with { IsGiven = edge.Positions.Given.GetValueOrDefault(Hub, TableFilter.All).Allows(Table) });
-        Assert.Equal(expected, TextOf(edge, 1));
+        Assert.Equal(("", quarantined), (TextOf(edge, 1), edge.Counts.QuarantinedTransactions));
     }
 
     [Theory]
-    [InlineData(true, "")]
-    [InlineData(false, "n=7 store=1")]
-    public void An_edge_with_damaged_metadata_should_remove_a_restored_row_if_the_hub_has_received_its_writes(bool isReceived, string expected)
+    [InlineData(true, "", 0)]
+    [InlineData(false, "n=7", 1)]
+    public void An_edge_with_damaged_metadata_should_remove_the_restored_writes_that_the_hub_has_received(bool isReceived, string expected, int quarantined)
     {
         var store = new MemoryStore();
         var edge = Open(Edge, store);
@@ -221,11 +428,11 @@ public sealed class EdgeRecoverySpecs
 
         edge = Repair(Edge, store, [Family.Rows, Family.Meta]);
         Bring(edge, Hub, sweep with { IsGiven = false, TakenUpTo = isReceived ? changed : created });
-        Assert.Equal(expected, TextOf(edge, 1));
+        Assert.Equal((expected, quarantined), (TextOf(edge, 1), edge.Counts.QuarantinedTransactions));
     }
 
     [Fact]
-    public void A_repair_should_not_mark_a_restored_row_for_copies_if_the_edge_had_moved_it_out_of_its_filter()
+    public void A_repaired_edge_should_remove_a_restored_row_that_it_had_moved_out_of_its_filter()
     {
         var store = new MemoryStore();
         var edge = Open(Edge, store);
@@ -236,9 +443,184 @@ public sealed class EdgeRecoverySpecs
         Assert.Equal(0, Mark());
 
         edge = Repair(Edge, store, [Family.Rows]);
-        Assert.Equal(("store=2", 0d), (TextOf(edge, 1), Mark()));
+        Assert.Equal(("store=2", moved), (TextOf(edge, 1), Mark()));
+        Bring(edge, Hub, Sweep((Edge, moved)) with { TakenUpTo = moved });
+        Assert.Equal("", TextOf(edge, 1));
 
         double Mark() => GivenMarks.Of(store, edge.Catalog.Find(Table)!.Id, KeyCodec.FromNumber(1));
+    }
+
+    [Fact]
+    public void A_patch_during_a_repair_should_not_keep_the_restored_values_of_a_row_that_the_hub_lacks()
+    {
+        var store = new MemoryStore();
+        var edge = Open(Edge, store);
+        var written = Write(edge, Put(1, store: 1)).Version;
+        var sweep = Sweep((Edge, written)) with { TakenUpTo = written };
+        Bring(edge, Hub, sweep);
+
+        edge = Repair(Edge, store, [Family.Rows]);
+        Write(edge, Patch(1, "n", 7));
+        Bring(edge, Hub, sweep);
+
+        Assert.DoesNotContain("store", TextOf(edge, 1), StringComparison.Ordinal);
+        Assert.Contains("n=7", TextOf(edge, 1), StringComparison.Ordinal);
+        Assert.Equal(written, Assert.Single(edge.ReadQuarantine(10)).Transaction.Stamp.Version);
+    }
+
+    [Fact]
+    public void A_repaired_edge_should_check_its_rows_after_an_operator_has_accepted_the_loss()
+    {
+        var store = new MemoryStore();
+        var edge = Open(Edge, store);
+        edge.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, null)])], Now);
+        var written = Write(edge, Put(1, store: 1)).Version;
+        Repair(Edge, store, [Family.Rows, Family.Meta]).Commit([new CommitRequest.Positions([new PositionUpdate.AcceptRows(null)])], Now);
+        edge = DatabaseEngine.Open(store, DatabaseName.Data, Edge, EngineSettings.Default, Now, Guid.NewGuid);
+        Assert.Empty(ReplicaErrors.Alarms(DatabaseName.Data, edge.Positions));
+
+        Bring(edge, Hub, Sweep((Edge, written)) with { TakenUpTo = written, IsGiven = false });
+
+        Assert.Equal(("", 1), (TextOf(edge, 1), edge.Counts.QuarantinedTransactions));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_edge_should_report_an_accepted_repair_until_a_complete_hub_has_sent_a_copy(bool isHubComplete)
+    {
+        var store = new MemoryStore();
+        var written = Write(Open(Edge, store), Put(1, store: 1)).Version;
+        var edge = Repair(Edge, store, [Family.Rows]);
+        edge.Commit([new CommitRequest.Positions([new PositionUpdate.AcceptRows(null)])], Now);
+        Assert.True(IsReported());
+
+        var copy = CopyFrom(Hub, (Hub, Now)) with { SourceLacks = isHubComplete ? MissingCause.None : MissingCause.Repair };
+        edge.Commit([new CommitRequest.CopyComplete(copy, null)], Now);
+
+        Assert.Equal(!isHubComplete, IsReported());
+
+        bool IsReported() => PurgeState.Of(edge.Positions, edge.Catalog, Edge, Hub).LostUpTo >= written;
+    }
+
+    [Fact]
+    public void A_change_that_was_deferred_before_a_repair_should_not_advance_the_vector()
+    {
+        var store = new MemoryStore();
+        var edge = Open(Edge, store);
+        Take(edge, Hub, new(Now - 10, Hub), Put(1, store: 1));
+        Take(edge, Hub, new(Future, Hub), Put(2, store: 1));
+
+        edge = Repair(Edge, store, [Family.Rows]);
+        Assert.DoesNotContain(Hub, edge.Positions.CopyVector.Keys);
+        edge.Commit([new CommitRequest.ReleaseQuarantine()], Future);
+        Assert.Equal(("store=1", false), (TextOf(edge, 2), edge.Positions.Through.ContainsKey(Hub)));
+
+        var copy = CopyFrom(Hub, (Hub, Future)) with { Covers = [new(Hub, TableFilter.AllBut([Table]))] };
+        edge.Commit([new CommitRequest.CopyComplete(copy, null)], Future);
+        Assert.False(edge.Positions.CoveredOf(Hub).Allows(Table));
+    }
+
+    [Fact]
+    public void A_repaired_edge_should_refuse_a_copy_instead_of_dropping_a_row_when_its_quarantine_is_full()
+    {
+        var store = new MemoryStore();
+        var edge = Open(Edge, store);
+        edge.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, null)])], Now);
+        var written = Write(edge, Put(1, store: 1)).Version;
+        Repair(Edge, store, [Family.Rows, Family.Meta]);
+        edge = DatabaseEngine.Open(store, DatabaseName.Data, Edge, EngineSettings.Default with { MaxQuarantineBytes = 1 }, Now, Guid.NewGuid);
+        var rows = new CommitRequest.FilteredRows(Filter, Hub, [], Sweep((Edge, written)) with { TakenUpTo = written, IsGiven = false });
+
+        edge.Commit([rows], Now);
+
+        Assert.Single(Assert.Single(edge.ReadQuarantine(10)).Transaction.Changes);
+        Assert.Contains("the quarantine is full", $"{Assert.IsType<CommitResult.Rejected>(edge.Commit([rows], Now).Results[0])}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(Now - 40, 0)]
+    [InlineData(Now - 20, 1)]
+    public void An_intact_edge_should_quarantine_a_row_that_its_hub_may_have_lost(double lostUpTo, int quarantined)
+    {
+        var edge = Open(Edge);
+        Take(edge, Hub, new(Now - 30, Hub), Put(1, store: 1));
+
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [], Sweep((Hub, Now))) { SourceDamagedUpTo = lostUpTo }], Now);
+
+        Assert.Equal(("", quarantined), (TextOf(edge, 1), edge.Counts.QuarantinedTransactions));
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 2)]
+    public void A_receipt_for_a_patch_should_not_prove_that_a_repaired_hub_has_the_whole_row(bool isPatched, int quarantined)
+    {
+        var edge = Open(Edge);
+        var last = Write(edge, Put(1, store: 1)).Version;
+        if (isPatched) last = Write(edge, Patch(1, "n", 7)).Version;
+        var sweep = Sweep((Edge, last)) with { TakenUpTo = last, Receipts = [new(KeyCodec.FromNumber(1), last)] };
+
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [], sweep) { SourceDamagedUpTo = last }], Now);
+
+        Assert.Equal(("", quarantined), (TextOf(edge, 1), edge.Counts.QuarantinedTransactions));
+    }
+
+    [Fact]
+    public void An_intact_edge_should_quarantine_the_older_values_of_a_row_of_which_a_repaired_hub_has_only_patches()
+    {
+        var (edge, created) = (Open(Edge), new Stamp(Now - 30, Hub));
+        Take(edge, Hub, created, Put(1, store: 1) with { Value = new EncodedRecord(new Shape(["store", "n"]), new byte[] { 1, 7 }) });
+        var patch = new FilteredChange(new(Patch(1, "store", 1), new(Now - 10, Hub)), Leaves: false);
+
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [patch], Sweep((Hub, Now))) { SourceDamagedUpTo = Now - 20 }], Now);
+
+        Assert.Equal(("store=1", created), (TextOf(edge, 1), Assert.Single(edge.ReadQuarantine(10)).Transaction.Stamp));
+    }
+
+    [Theory]
+    [InlineData(true, true, 0)]
+    [InlineData(false, true, 1)]
+    [InlineData(true, false, 1)]
+    public void An_edge_should_trust_a_repaired_hub_again_after_a_copy_has_checked_all_its_rows(bool isHubComplete, bool knowsOrigin, int quarantined)
+    {
+        var store = new MemoryStore();
+        var edge = Open(Edge, store);
+        Take(edge, Hub, new(Now - 30, Other), Put(1, store: 1));
+        var copy = CopyFrom(Hub, (knowsOrigin ? Other : Hub, Now - 30)) with
+        {
+            Purges = new PurgeState([], TableFilter.All, TableFilter.All) { LostUpTo = Now - 20 },
+            SourceLacks = isHubComplete ? MissingCause.None : MissingCause.Repair,
+        };
+        edge.Commit([new CommitRequest.CopyComplete(copy, null)], Now);
+        edge = DatabaseEngine.Open(store, DatabaseName.Data, Edge, EngineSettings.Default, Now, Guid.NewGuid);
+
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [], Sweep((Other, Now))) { SourceDamagedUpTo = Now - 20 }], Now);
+
+        Assert.Equal(("", quarantined), (TextOf(edge, 1), edge.Counts.QuarantinedTransactions));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_hub_should_check_a_repaired_edge_after_its_own_loss_or_that_of_its_source_was_accepted(bool isOwnLoss)
+    {
+        var store = new MemoryStore();
+        var (hub, source) = (Open(Hub, store), Open(Other));
+        hub.Commit([new CommitRequest.Positions([new PositionUpdate.RowsLost()])], Now);
+        (isOwnLoss ? hub : source).Commit([new CommitRequest.Positions([new PositionUpdate.RowsLost(), new PositionUpdate.AcceptRows(null)])], Now);
+        var healing = CopyFrom(Other, (Other, Now)) with { Purges = PurgeState.Of(source.Positions, source.Catalog, Other, Hub) };
+        if (!isOwnLoss) hub.Commit([new CommitRequest.CopyComplete(healing, null)], Now);
+        hub = DatabaseEngine.Open(store, DatabaseName.Data, Hub, EngineSettings.Default, Now, Guid.NewGuid);
+        Assert.Empty(ReplicaErrors.Alarms(DatabaseName.Data, hub.Positions));
+
+        var copy = CopyFrom(Edge) with { Purges = new PurgeState([], TableFilter.All, TableFilter.All) { IsStale = true, LostUpTo = Now } };
+        hub.Commit([new CommitRequest.CopyChunk([], copy) { IsStart = true }], Now);
+        var restored = new FilteredChange(new(Put(1, store: 1), new(Now - 30, Edge)), Leaves: false);
+        hub.Commit([new CommitRequest.FilteredRows(Filter, Edge, [restored], null) { SourceDamagedUpTo = Now }], Now);
+
+        Assert.Equal(("", 1), (TextOf(hub, 1), hub.Counts.QuarantinedTransactions));
     }
 
     [Theory]
@@ -262,28 +644,39 @@ public sealed class EdgeRecoverySpecs
     }
 
     [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 0)]
-    public void A_hub_should_quarantine_a_withheld_increment_that_arrives_after_its_version_was_settled(bool wasSentBefore, int quarantined)
+    [InlineData(true, "n=7 store=2", 0)]
+    [InlineData(false, "store=2", 1)]
+    public void A_hub_should_lift_the_rejections_of_a_row_together(bool isSentAsRow, string expected, int quarantined)
     {
-        var narrower = new RowFilter(Edge, Where, [new(Table, new("open", ["1"]))]);
         var hub = Open(Hub);
-        hub.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Edge, narrower)])], Now - 900);
-        var order = new EncodedRecord(new Shape(["store", "open", "n"]), new byte[] { 1, 1, 0 });
-        var created = new CopiedChange(Put(1, store: 1) with { Value = order }, new(Now - 50, Other));
-        var addition = new EncodedRecord(new Shape(["n"]), Counter.EncodeAdd(7));
-        var added = new CopiedChange(Patch(1, "n", 0) with { Value = addition }, new(Now - 40, Edge));
-        Take(hub, Other, created.Stamp, created.Change);
-        if (wasSentBefore) Send();
-        hub.Commit([new CommitRequest.Remote(new Transaction(new(Now - 30, Edge), null, []), 0, Edge, false, null) { Rows = narrower }], Now);
-        hub.Commit([new CommitRequest.Settle(Now - 10)], Now);
+        Take(hub, Other, new(Now - 40, Other), Put(1, store: 3));
+        CopiedChange[] changes = [new(Put(1, store: 2), new(Now - 20, Edge)), new(Patch(1, "n", 7), new(Now - 10, Edge))];
+        if (isSentAsRow) Bring(hub, Edge, null, changes);
+        else Array.ForEach(changes, each => Take(hub, Edge, each.Stamp, each.Change));
+        Assert.Equal(2, hub.Counts.QuarantinedTransactions);
 
-        Send();
+        Take(hub, Other, new(Now - 30, Other), Patch(1, "store", 1));
 
+        Assert.Equal(expected, TextOf(hub, 1));
         Assert.Equal(quarantined, hub.Counts.QuarantinedTransactions);
-        Assert.Equal(wasSentBefore ? "n=7 open=1 store=1" : "n=0 open=1 store=1", TextOf(hub, 1));
+    }
 
-        void Send() => hub.Commit([new CommitRequest.FilteredRows(narrower, Edge, [new(created, Leaves: false), new(added, Leaves: false)], null)], Now);
+    [Fact]
+    public void An_edge_should_keep_a_row_with_a_rejected_write_if_it_gets_only_the_start_of_a_copy()
+    {
+        var (hub, edge) = (Open(Hub), Open(Edge));
+        Take(hub, Other, new(Now - 40, Other), Put(1, store: 2));
+        Take(hub, Edge, new(Now - 30, Edge), Patch(1, "n", 7));
+        Take(hub, Other, new(Now - 20, Other), Put(1, store: 1));
+        Take(edge, Hub, new(Now - 20, Other), Put(1, store: 1));
+
+        using var view = hub.OpenView(Now);
+        var start = new FilteredCopy(Filter, Hub, givesAway: false).Refused(view, view.ReadHeld(default, int.MaxValue), TableFilter.All).ToList();
+        Assert.NotEmpty(start);
+        var changes = start.Select(each => new FilteredChange(new CopiedChange(each.Item1.Change, each.Item2), each.Item1.IsStub));
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [.. changes], null)], Now);
+
+        Assert.Equal("store=1", TextOf(edge, 1));
     }
 
     [Fact]
@@ -486,6 +879,7 @@ public sealed class EdgeRecoverySpecs
         DatabaseMending.Mend(store, DatabaseName.Data, self, Guid.NewGuid, [], [], lost);
         var engine = DatabaseEngine.Open(store, DatabaseName.Data, self, EngineSettings.Default, Now, Guid.NewGuid);
         engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(self == Hub ? Edge : Hub, Filter)])], Now);
+        if (damaged.Contains(Family.Rows)) engine.Commit([new CommitRequest.Positions([new PositionUpdate.RowsLost()])], Now);
         return engine;
     }
 

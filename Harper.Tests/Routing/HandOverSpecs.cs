@@ -19,6 +19,7 @@ public sealed class HandOverSpecs : IDisposable
 {
     private const string ByKey = """{"nodes":["self"],"places":[{"prefix":"b","nodes":["b"]}]}""";
     private const string ByHome = """{"by":"home","strict":true,"nodes":["self"],"places":[{"value":"b","nodes":["b"]}]}""";
+    private const string InBothLocations = """{"by":"home","strict":true,"nodes":["self"],"places":[{"value":"both","nodes":["self","b"]}]}""";
 
     private static readonly NodeName B = new("b");
 
@@ -62,14 +63,47 @@ public sealed class HandOverSpecs : IDisposable
     [Fact]
     public void A_superseded_value_should_not_follow_its_record_to_another_location()
     {
-        Route("""{"by":"home","strict":true,"nodes":["self"],"places":[{"value":"both","nodes":["self","b"]}]}""");
-        _database.Receive(new NodeName("c"), 5000, 0, Put("moved", ("home", "both")), Put("patched", ("home", "both")), Put("stayed", ("home", "both")));
-        Receive(Put("moved", ("home", "here"), ("x", 1)), Patch("patched", ("x", 1)), Put("stayed", ("home", "both"), ("x", 1)));
+        Route(InBothLocations);
+        ReceiveNewer(Put("moved", ("home", "both")), Put("patched", ("home", "both")), Put("stayed", ("home", "both")));
+        ReceiveSuperseded(Put("moved", ("home", "here"), ("x", 1)), Patch("patched", ("x", 1)), Put("stayed", ("home", "both"), ("x", 1)));
 
-        var logged = _database.Log()[^1].Changes;
-        Assert.All(logged, change => Assert.Contains(B, change.Recipients));
-        Assert.Equal([false, false, true], logged.Select(change => change.IsPassedOn));
-        Assert.Equal([false, false, true], logged.Select(change => change.Change.Value.Shape.Count > 0));
+        Assert.Equal(["Put home=both id=stayed x=1"], ForwardedToB());
+    }
+
+    /// <summary>Rule 9: b meets the session token of the write once it has read the entry.</summary>
+    [Fact]
+    public void A_superseded_value_should_reach_the_location_for_which_it_was_written()
+    {
+        Route(InBothLocations);
+        ReceiveNewer(Put("put", ("home", "here")), Put("patched", ("home", "here")));
+        ReceiveSuperseded(Put("put", ("home", "both")), Patch("patched", ("home", "both")));
+
+        Assert.Equal(["Put home=both id=put", "Patch home=both"], ForwardedToB());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_superseded_patch_should_reach_the_only_location_of_its_relay(bool isInside)
+    {
+        Route(isInside ? """{"by":"home","strict":true,"places":[{"value":"here","nodes":["self","b"]},{"value":"b","nodes":["b"]}]}""" : ByHome);
+        Receive(Put("deleted", ("home", "here")));
+        ReceiveNewer(Put("replaced", ("home", "here")), Remove("deleted"));
+        ReceiveSuperseded(Patch("replaced", ("x", 1)), Patch("deleted", ("x", 2)));
+
+        Assert.Equal(isInside ? ["Patch x=1", "Patch x=2"] : [], ForwardedToB());
+    }
+
+    /// <summary>This node may have been in another location when the patch was sent.</summary>
+    [Fact]
+    public void A_superseded_patch_from_before_the_layout_should_not_be_forwarded()
+    {
+        _database.Write(Insert("earlier"));
+        Route("""{"by":"home","strict":true,"nodes":["self","b"],"places":[{"value":"b","nodes":["b"]}]}""");
+        ReceiveNewer(Put("replaced", ("home", "here")));
+        Receive(Patch("replaced", ("x", 1)));
+
+        Assert.Empty(ForwardedToB());
     }
 
     [Fact]
@@ -215,6 +249,19 @@ public sealed class HandOverSpecs : IDisposable
     }
 
     private void Receive(params Change[] changes) => _database.Commit<CommitResult.Applied>(TestDatabase.Remote(B, ++_version, null, changes));
+
+    private void ReceiveNewer(params Change[] changes) => _database.Receive(new NodeName("c"), _database.Now + 5000, 0, changes);
+
+    private void ReceiveSuperseded(params Change[] changes) => _database.Receive(new NodeName("d"), _database.Now + 1000, 0, changes);
+
+    /// <summary>The values that a stream to b carries of the last log entry.</summary>
+    private string[] ForwardedToB()
+    {
+        var entry = _database.Log()[^1];
+        Assert.All(entry.Changes, logged => Assert.True(logged.IsStub));
+        var sent = RoutedShare.For(B, entry.Changes, entry, _database.Engine.Catalog, keeps: null);
+        return [.. sent.Where(logged => logged.IsPassedOn).Select(logged => $"{logged.Change.Kind} {Text(logged.Change.Value)}")];
+    }
 
     private ImmutableArray<(RecordKey, ulong)> PrintsOf(params string[] keys) =>
         [.. keys.Select(key => (KeyCodec.FromText(key), RowUnion.Fingerprint(_database.Row(key))))];

@@ -332,6 +332,28 @@ public sealed class KeepingSpecs
         Assert.Equal(cluster[1].Name, (await RoutedLookup.FindAsync(here.Table, [key], session, default))[0]!.Base.Origin.Value);
     }
 
+    /// <summary>Rule 8. The origin of the write is down, so no passing row stands in.</summary>
+    [Fact]
+    public async Task A_session_should_be_refused_by_a_replica_that_defers_its_write()
+    {
+        await using var cluster = await StartAsync(3, new { nodes = new[] { "127.0.0.1" } });
+        var (replica, origin) = (Routed(cluster[0]), new NodeName(cluster[2].Name));
+        await cluster.StopAsync(cluster[2]);
+        var (put, version) = (Records.Put("rex") with { Table = replica.Table.Name }, replica.Table.Now + 600_000);
+        Assert.IsType<CommitResult.Applied>(await replica.Table.Database.CommitAsync(TestDatabase.Remote(origin, version, null, put)));
+        var tables = cluster.Nodes.ConvertAll(node => Routed(node));
+        await Wait.UntilAsync(
+            () => tables.TrueForAll(table => !table.IsPresent(origin) && RoutedReads.IsCalm(table.Header(), table.Layout)),
+            "the other nodes serve reads without the origin");
+
+        var session = new LookupOptions { AtLeast = [new(origin, version)], Patience = TimeSpan.FromSeconds(10) };
+        foreach (var routed in tables)
+        {
+            var found = await RoutedLookup.FindAsync(routed.Table, [put.Key], session, default);
+            Assert.Equal(503, found.Failure?.Status);
+        }
+    }
+
     /// <summary>An addition to <c>visits</c>, and to so many hidden counters that a few of them fill the row.</summary>
     internal static Dictionary<string, object> CrowdingAdd(int id) => new(Enumerable.Range(0, 30).Select(at => $"__{at}").Append("visits")
         .ToDictionary(name => name, object (_) => new { __op__ = "add", value = 1 }))

@@ -93,6 +93,17 @@ public sealed class PassingRowSpecs : IDisposable
     }
 
     [Fact]
+    public void A_moved_row_should_stay_if_a_change_that_the_write_has_borrowed_arrives_later()
+    {
+        Route(ByHome);
+        var (insert, stamp) = (Put("1", ("home", "here"), ("x", 1)), new Stamp(_database.Now, B));
+        var written = Write(Loan(("1", insert, stamp)), Update("1", ("home", "c")));
+        _database.Receive(B, stamp.Version, 0, insert);
+        Sweep((C, written.Stamp.Version));
+        Assert.Equal("home=c id=1 x=1", _database.Read("1"));
+    }
+
+    [Fact]
     public void A_blind_upsert_should_be_a_patch_and_a_blind_delete_should_be_written()
     {
         var loan = Loan() with { Blind = new HashSet<RecordKey> { KeyCodec.FromText("b1"), KeyCodec.FromText("b2") } };

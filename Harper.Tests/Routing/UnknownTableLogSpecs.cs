@@ -23,6 +23,11 @@ public sealed class UnknownTableLogSpecs
         await nodes.JoinAllAsync();
         await outside.CallAsync(new { operation = "create_table", table = "open", primary_key = "id" });
         await UntilLoggedAsync("FIRST");
+
+        // A node that is cut off while it copies the new database could not tell whether a table exists.
+        var first = new { operation = "sql", sql = "SELECT id FROM data.open" };
+        await Wait.UntilAsync(async () => (await inside.RunAsync(first)).Body.ToString().Contains("FIRST"), "both have the database");
+        await nodes.UntilInStepAsync();
         nodes.CutOff(outside);
         await inside.CallAsync(new { operation = "create_table", table = "patient", primary_key = "id", residency = new { strict = true, shard = 1 } });
 

@@ -142,6 +142,7 @@ public sealed class RegressionSeedSpecs
     [InlineData("952004398:Eventual,ListAppend,EventualDdl,ShardedDdl,Snapshots,SmallThresholds,Purge,Verify,Join,Crashes,ClockJumps")]
 
     // A cascade that has missed a new child fails with 23503.
+    [InlineData("796606845:Edges,Purge,Join,FilterChanges,Partitions,Crashes,ClockJumps,DiskRollback,Sql,RaftLogs,Swarm")]
     [InlineData("952002972:Eventual,ListAppend,SmallThresholds,Trim,Purge,Join,Partitions,RowLocks,Sql")]
 
     // A restored node does not get back the writes that only one peer has.
@@ -194,7 +195,280 @@ public sealed class RegressionSeedSpecs
     [InlineData("577687028:Edges,Snapshots,Purge,Corruption,Swarm")]
     [InlineData("577687378:Edges,Snapshots,SmallThresholds,Trim,Purge,FilterChanges,Crashes,ReadErrors,Corruption,CounterRuns,Swarm")]
 
+    // A transaction with DDL loses against a row from a clock that is ahead.
+    [InlineData("750033458:AsyncDurability,DeferredSync,SmallThresholds,Trim,Purge,Stalls,Crashes,ClockJumps,DiskRollback,Sql,ActiveActive,Swarm")]
+    [InlineData("750033539:Snapshots,SmallThresholds,ClockJumps,Sql,RaftLogs,ActiveActive,Swarm,Publications")]
+
+    // After a file repair, an empty leaf stays incomplete, an edge records its table as whole, and a patch revives a deleted row.
+    [InlineData("750033307:Leaves,Edges,SmallThresholds,Trim,Purge,Join,Partitions,Corruption,NodeLoss,Swarm")]
+    [InlineData("750032991:Eventual,Edges,Snapshots,Trim,Resync,Restore,Stalls,Crashes,ClockJumps,ReadErrors,Corruption,Swarm")]
+    [InlineData("9018:Edges,Corruption,Purge,Swarm")]
+
+    // A hub accepts only part of a row that it had rejected.
+    [InlineData("750033594:Eventual,Edges,Snapshots,DeferredSync,SmallThresholds,Trim,FilterChanges,ClockJumps,Swarm")]
+
+    // An edge whose sending filter is narrower loses a write.
+    [InlineData("1208:Edges,Purge,Resync,Verify,FilterChanges,Crashes,WithheldWrites")]
+    [InlineData("1172:Edges,Verify,Partitions,Stalls,Crashes,ClockJumps,CounterRuns,WithheldWrites")]
+    [InlineData("148:Edges,SmallThresholds,Purge,Resync,Join,Stalls,ClockJumps,CounterRuns,WithheldWrites")]
+
+    // An edge's write is not sent, because a hub has removed or replaced its row.
+    [InlineData("574624197:ListAppend,Edges,Snapshots,Purge,Verify,FilterChanges,ReadErrors,RowLocks,WithheldWrites,Swarm")]
+    [InlineData("574622214:Leaves,Edges,Snapshots,SmallThresholds,Trim,DiskRollback,Swarm")]
+    [InlineData("940885754:Ddl,Leaves,Edges,Snapshots,SmallThresholds,Crashes,ClockJumps,WithheldWrites,RaftLogs,Swarm")]
+
+    // The stream after a resumed copy brings a purged row back.
+    [InlineData("5110:Edges,SmallThresholds,Purge,Resync,FilterChanges,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,CounterRuns,Swarm")]
+
+    // A consistency check takes an increment that a backup has brought back for one that was folded.
+    [InlineData("333100097:Edges,Snapshots,AsyncDurability,SmallThresholds,Trim,Purge,Resync,Join,Drain,Restore,FilterChanges,Partitions,Crashes,FullDisk,"
+        + "ReadErrors,Corruption,DiskRollback,Swarm")]
+
+    // A node that has refused an edge's changes for their timestamps misses one that the hub accepts late.
+    [InlineData("333101179:Edges,ColdStart,SmallThresholds,Stalls,ClockJumps,EventualUpdates,Swarm")]
+
+    // A copy from a repaired hub leaves a row on an edge that a Raft commit has moved out of its filter.
+    [InlineData("333100238:Ddl,Edges,Snapshots,AsyncDurability,SmallThresholds,Purge,Join,FilterChanges,Partitions,ClockJumps,Corruption,NodeLoss,"
+        + "RaftLogs,Swarm")]
+
+    // A row with a folded counter returns to the edge that had moved it out, and arrives without its put.
+    [InlineData("796612341:Expiry,Edges,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Join,Stalls,Crashes,ReadErrors,Corruption,Swarm")]
+
+    // A peer that has not confirmed anything yet misses the rows that an edge has sent out of order.
+    [InlineData("796613317:Eventual,Edges,ColdStart,DeferredSync,SmallThresholds,Trim,Purge,Resync,Join,Partitions,Stalls,Crashes,FullDisk,Corruption,"
+        + "CounterRuns,Swarm")]
+
+    // A hub takes rows of a filtered table from an edge that has later Raft commits.
+    [InlineData("796608010:Ddl,Edges,FilterChanges,EventualUpdates,RaftLogs,Swarm")]
+
+    // A restored hub relays a leaf's increments to a node that has folded them.
+    [InlineData("796605947:Ddl,Leaves,Edges,ColdStart,Snapshots,DeferredSync,Purge,Resync,Restore,Partitions,ClockJumps,Corruption,DiskRollback,"
+        + "CounterRuns,EventualUpdates,RaftLogs,Swarm")]
+
+    // A copy of added tables brings the rewrite of another table, which is then read as empty.
+    [InlineData("796607539:Ddl,Edges,SmallThresholds,Trim,Purge,FilterChanges,Crashes,ClockJumps,FullDisk,CounterRuns,WithheldWrites,Sql,RaftLogs,"
+        + "ActiveActive,Sites,Swarm,Publications")]
+
+    // A restored node deletes the last row that it has copied when its writer recovers from a read error.
+    [InlineData("1010688415:Eventual,Edges,Snapshots,DeferredSync,Purge,Restore,FilterChanges,Partitions,Crashes,ReadErrors,Corruption,Swarm")]
+
+    // A restored edge loses a new row whose version is below those of its lost writes.
+    [InlineData("1010686801:Ddl,Edges,Join,Restore,ClockJumps,DiskRollback,Swarm")]
+
+    // Conditional DDL reports a table as missing that a repaired node has lost.
+    [InlineData("1010686515:Edges,DeferredSync,SmallThresholds,Trim,Purge,Resync,Verify,Join,Restore,FilterChanges,Partitions,Stalls,Crashes,"
+        + "ClockJumps,FullDisk,Corruption,CounterRuns,Sql,RaftLogs,ActiveActive,Swarm")]
+
+    // A copied put removes an attribute whose patch is deferred.
+    [InlineData("925715026:Eventual,SmallThresholds,Trim,Purge,Join,Restore,Partitions,Crashes,ClockJumps,ReadErrors,Corruption,DiskRollback,Swarm")]
+
+    // Copied rows wait for the clock while their table is dropped, and enter its successor.
+    [InlineData("704045863:Eventual,EventualDdl,DeferredSync,SmallThresholds,Trim,Resync,Partitions,ClockJumps,RaftLogs,Swarm")]
+
+    // A consistency check takes an increment above its origin's watermark for a folded one.
+    [InlineData("704050061:AsyncDurability,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,Stalls,Crashes,ClockJumps,FullDisk,Corruption,"
+        + "EventualUpdates,RaftLogs,Swarm")]
+
+    // A rolled-back edge does not get back a row that its hub defers during the copy.
+    [InlineData("704050427:Edges,Snapshots,AsyncDurability,SmallThresholds,Purge,Join,Stalls,Crashes,ClockJumps,DiskRollback,Swarm")]
+
+    // A copied patch counts again, because one of its counters was assigned since and has no watermark.
+    [InlineData("416537743:Edges,SmallThresholds,Trim,Purge,Resync,Join,Restore,Partitions,ClockJumps,DiskRollback,EventualUpdates,Swarm")]
+
+    // After its clock was set back, a node refuses the rest of an edge's transaction that it has accepted.
+    [InlineData("416537567:EventualDdl,Edges,SmallThresholds,ClockJumps,CounterRuns,RaftLogs,Swarm")]
+
+    // A second repair restores a lost increment, which a peer without watermarks for the row takes for a folded one.
+    [InlineData("416539058:Eventual,ColdStart,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Stalls,Crashes,Corruption,Swarm")]
+
+    // A repair discards the running totals by which a delayed assignment splits a run.
+    [InlineData("889389945:ColdStart,DeferredSync,Trim,Join,Partitions,Crashes,ClockJumps,Corruption,Sql,EventualUpdates,Swarm")]
+
+    // A joining node claims lost writes that it knows only from an interrupted copy, and the peer that has them is never asked.
+    [InlineData("847253258:Eventual,Expiry,Snapshots,Purge,Join,Partitions,ReadErrors,DiskRollback,CounterRuns,Swarm")]
+
+    // A disk is rolled back to a snapshot that was taken after an earlier rollback, before the node had noticed that one.
+    [InlineData("847253737:Eventual,DeferredSync,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Stalls,Crashes,ReadErrors,DiskRollback,Swarm")]
+
+    // A deferred patch recreates a row that has left the edge, and a write to that row keeps it there.
+    [InlineData("847254211:Edges,DeferredSync,SmallThresholds,Trim,Purge,Resync,Crashes,ClockJumps,WithheldWrites,Sql,Swarm")]
+
+    // A restored hub recovers its lost writes from one edge, and ignores the equal claim of another.
+    [InlineData("847254676:Edges,SmallThresholds,Trim,Join,Restore,Partitions,Crashes,FullDisk,DiskRollback,CounterRuns,EventualUpdates,Swarm")]
+
+    // A commit with local locks waits while its table becomes strongly consistent, and is then retried forever.
+    [InlineData("847253166:Edges,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Join,Partitions,FullDisk,WithheldWrites,Sql,ActiveActive,Swarm")]
+
+    // A node loses unsynced writes while its clock is behind its log, and gives their versions to new ones.
+    [InlineData("97813877:Edges,ColdStart,AsyncDurability,DeferredSync,Trim,Restore,FilterChanges,Partitions,Crashes,ClockJumps,CounterRuns,EventualUpdates,RaftLogs,Swarm")]
+
+    // A copy brings a hub an increment that it had refused, and its peers have passed over that increment.
+    [InlineData("97814618:Expiry,Edges,DeferredSync,Crashes,ReadErrors,WithheldWrites,Swarm")]
+
+    // A new member copies a deleted row from a node that has not noticed its rollback, and passes the row on.
+    [InlineData("97814750:Eventual,DeferredSync,SmallThresholds,Trim,Purge,Join,Crashes,ClockJumps,DiskRollback,CounterRuns,Swarm")]
+
+    // A hub trims relayed changes during an interrupted copy, which is then resumed and broken off forever.
+    [InlineData("884500484:Eventual,Edges,SmallThresholds,Trim,Purge,Resync,Join,FilterChanges,Partitions,ReadErrors,Corruption,CounterRuns,Swarm")]
+
+    // A hub that lacks the declaration of a table takes its rows from the copy of an edge.
+    [InlineData("884508901:Ddl,Edges,Snapshots,SmallThresholds,Join,Swarm")]
+
+    // A repair restores a removed row with a write that had come back from a hub, and the edge takes that write for an unsent one.
+    [InlineData("884501093:Edges,SmallThresholds,Trim,Purge,Resync,Restore,FilterChanges,Partitions,Stalls,Crashes,Corruption,DiskRollback,Swarm")]
+
+    // The filter of an edge changes while its disk is rolled back, and its copy brings back a deleted row.
+    [InlineData("884499432:Eventual,Edges,ColdStart,SmallThresholds,Trim,Purge,Verify,FilterChanges,DiskRollback")]
+
+    // Two hubs receive different parts of a withheld put, because another withheld write has replaced one of its values.
+    [InlineData("884505106:Eventual,Edges,Snapshots,SmallThresholds,Trim,Purge,WithheldWrites,Swarm,UniqueAttribute")]
+    [InlineData("130302912:Eventual,Ddl,Edges,DeferredSync,SmallThresholds,Trim,Purge,Partitions,Crashes,WithheldWrites")]
+    [InlineData("526418048:Eventual,Edges,Purge,Verify,Partitions,Corruption,Sql")]
+
+    // An edge that was once repaired sends its old writes in every copy, also those whose rows were deleted and purged.
+    [InlineData("786286127:Edges,Snapshots,DeferredSync,SmallThresholds,Purge,Restore,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,Swarm")]
+
+    // An edge keeps a row that has left its filter, and takes an increment that it has missed for a folded one when the row returns.
+    [InlineData("786279660:Leaves,Edges,Snapshots,Purge,ClockJumps,WithheldWrites,Swarm")]
+    [InlineData("526405043:Leaves,Edges,ColdStart,DeferredSync,Trim,Purge,Verify,Partitions,Crashes,ClockJumps,WithheldWrites,Swarm")]
+    [InlineData("669894817:ListAppend,Edges,SmallThresholds,Trim,Purge,Partitions,RowLocks,WithheldWrites,Swarm")]
+
+    // A rolled-back edge updates a row that was deleted and purged, and its copy brings back the row's old values.
+    [InlineData("786286316:Ddl,Edges,DeferredSync,Purge,Resync,Verify,FilterChanges,Crashes,ClockJumps,ReadErrors,Corruption,DiskRollback,Swarm")]
+
+    // After a copy of the filtered tables, a lagging hub's copy brings an edge a row from before the commits that it has.
+    [InlineData("786277693:Eventual,Ddl,Edges,SmallThresholds,Trim,FilterChanges,Crashes,ClockJumps,RaftLogs,Swarm")]
+
+    // A statement locks a unique value just after a large transaction has stored it as an intent, and a later statement gets the error.
+    [InlineData("130300466:Snapshots,SmallThresholds,Trim,Purge,Join,Stalls,Crashes,Sql,Swarm")]
+
+    // A repair restores a row from the log with the generated values of its last writer, instead of those of the merged row.
+    [InlineData("130302237:Edges,ColdStart,Purge,Resync,Corruption,Sql,ActiveActive,Sites,Swarm")]
+
+    // A hub rejects a row of its edge, is rolled back, and accepts the row, which the edge has removed.
+    [InlineData("526408364:Edges,Snapshots,DeferredSync,Trim,Purge,Resync,FilterChanges,DiskRollback,CounterRuns,Swarm")]
+
+    // A copy brings a withheld write to the middle of a chain, and the vector of the next node has passed it.
+    [InlineData("526406184:Eventual,Edges,Chains,SmallThresholds,Purge,Resync,FilterChanges,Partitions,Crashes,ReadErrors,WithheldWrites")]
+    [InlineData("669868629:Edges,Chains,SmallThresholds,Trim,Purge,Partitions,Crashes,CounterRuns,WithheldWrites,Swarm")]
+
+    // An edge withholds a run of increments, a delayed put cuts the run on the hub, and the row leaves the edge.
+    [InlineData("526410356:Eventual,Edges,ColdStart,SmallThresholds,Trim,Purge,FilterChanges,Partitions,Crashes,CounterRuns,WithheldWrites,Swarm")]
+
+    // A hub rejects a write of its edge, and is rolled back after its peers have passed over that write.
+    [InlineData("650534113:ListAppend,Edges,ColdStart,AsyncDurability,SmallThresholds,Trim,Purge,Join,Restore,FilterChanges,Partitions,Crashes,"
+        + "Corruption,DiskRollback,ReadLeases,Swarm")]
+
+    // The copy of an edge brings a row of a table that was created again, before the hub has that declaration.
+    [InlineData("669902734:EventualDdl,Edges,Trim,Purge,Join,Partitions,WithheldWrites,Swarm")]
+
+    // A node slot begins at an empty log, so it has no last entry by which it would notice a rollback.
+    [InlineData("1006822253:AsyncDurability,DeferredSync,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,ClockJumps,FullDisk,ReadErrors,"
+        + "DiskRollback,Sql,Swarm,UniqueAttribute,Publications")]
+
+    // A node changes its relay for an edge, and misses the withheld writes that are logged ahead of the edge's next transaction.
+    [InlineData("472099844:Eventual,ListAppend,Edges,DeferredSync,SmallThresholds,Crashes,ClockJumps,FullDisk,WithheldWrites,RaftLogs,Swarm")]
+
+    // A copy or a snapshot brings the rows of a stage, and a slot misses them when the stage replaces its published table.
+    [InlineData("472100846:Snapshots,Trim,FullDisk,ReadErrors,Corruption,Sql,Swarm,Publications")]
+
+    // A complete node copies a part of a Raft commit from a joining one, and serves it.
+    [InlineData("472100390:Ddl,LargeTransactions,Trim,Purge,Resync,Restore,Partitions,Crashes,Corruption,Swarm")]
+
+    // A repaired node heals from a peer that lacks its last writes, and ignores the later claim of the peer that has them.
+    [InlineData("472101927:Eventual,Trim,Resync,Partitions,Crashes,ReadErrors,Corruption,Swarm")]
+
+    // The peer that has claimed lost writes below newer ones is rolled back before it returns them.
+    [InlineData("472099394:DeferredSync,Trim,Purge,Resync,Join,Crashes,ClockJumps,DiskRollback,EventualUpdates,Swarm")]
+
+    // The validation after a rewrite meets write intents on a parent row, and fails instead of waiting.
+    [InlineData("472101862:Snapshots,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,Crashes,Sql,Swarm")]
+
+    // A transaction alters a table that was rewritten after its snapshot, and reads it as empty.
+    [InlineData("392217151:Snapshots,SmallThresholds,Resync,Join,ReadErrors,Sql,Swarm")]
+
+    // A node that is not a hub counts an edge's increment again after it has folded a copy of it.
+    [InlineData("392217220:Expiry,Edges,ColdStart,AsyncDurability,SmallThresholds,Trim,Purge,Join,Restore,FilterChanges,Partitions,Crashes,DiskRollback,Swarm")]
+
+    // A restored node's new write reaches a peer before that peer has claimed the lost ones.
+    [InlineData("392218929:Eventual,SmallThresholds,Trim,Purge,Verify,Join,Drain,Restore,Partitions,Stalls,Crashes,ReadErrors,DiskRollback,"
+        + "CounterRuns,Sql,RaftLogs,Swarm")]
+
+    // A write moves a row whose insert is still on its way to the writing node.
+    [InlineData("893954744:Eventual,RecreatedTables,ListAppend,FullySharded,SingleReplica,ShardByValue,GeoPinned,HotCounter,SmallThresholds,Trim,"
+        + "Partitions,Crashes,Sql,EventualUpdates")]
+
+    // A repaired leader takes committed intents for resolved ones, because their rows follow its copy.
+    [InlineData("893955210:Ddl,SmallThresholds,Trim,Join,Crashes,Corruption,DiskRollback,Sql,Swarm,Publications")]
+
+    // A restored node writes below its lost versions, and only a copy brings that write to the hub of an edge.
+    [InlineData("893957372:Eventual,Edges,Snapshots,SmallThresholds,Verify,Restore,ClockJumps,ReadErrors,DiskRollback,NodeLoss,Swarm")]
+
+    // A source that is receiving a copy passes on parts of Raft commits.
+    [InlineData("893954438:Eventual,Ddl,LargeTransactions,Snapshots,DeferredSync,SmallThresholds,Join,DiskRollback,CounterRuns,Swarm")]
+
+    // The log declares a stage again whose table a copy has brought.
+    [InlineData("893954676:Ddl,LargeTransactions,DeferredSync,Trim,Purge,Resync,Verify,Join,Stalls,Crashes,FullDisk,Corruption,DiskRollback,Swarm")]
+
+    // An update after DDL waits for a concurrent change of its table.
+    [InlineData("12416588:SmallThresholds,Sql,ActiveActive,Swarm")]
+
+    // A restored leader commits a rename, which none of the sources of its copy has.
+    [InlineData("998183090:Ddl,SmallThresholds,Trim,Purge,Join,Restore,Partitions,Crashes,FullDisk,DiskRollback,RaftLogs,Swarm")]
+
+    // Snapshots that predate a rewrite are installed again and again.
+    [InlineData("998183004:ListAppend,ColdStart,Snapshots,Join,Restore,Crashes,RowLocks,CounterRuns,Sql,RaftLogs,Swarm,Publications")]
+
+    // A relay brings a lost write between the request to its origin and the answer.
+    [InlineData("203034385:Eventual,DeferredSync,SmallThresholds,Trim,Resync,FullDisk,DiskRollback,Swarm")]
+
+    // A node that has inherited its purges merges the copy of a rolled-back peer.
+    [InlineData("203029406:Eventual,Snapshots,SmallThresholds,Trim,Purge,Join,Drain,Partitions,Crashes,ClockJumps,FullDisk,DiskRollback,Swarm")]
+
+    // A resync replays a restored edge's writes to a purged row.
+    [InlineData("203031319:Eventual,Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Restore,FilterChanges,Partitions,Crashes,Corruption,Swarm")]
+
+    // A consistency check overtakes an edge's withheld write on a relay.
+    [InlineData("203033590:Expiry,Edges,Chains,Snapshots,SmallThresholds,Purge,Verify,Join,Crashes,Swarm")]
+
+    // A restored node resumes a copy that began before its lost writes.
+    [InlineData("203029731:Eventual,SmallThresholds,Join,Restore,Crashes,FullDisk,NodeLoss,Swarm")]
+
+    // A newer base replaced a folded increment, whose stamp then kept it from being applied again.
+    [InlineData("105013824:Harper5,CopiesAtRest,Trim,Purge,Resync,Join,Stalls,Crashes")]
+
+    // An edge with a slow clock did not return a deferred write of a filtered table to the hub that had lost it.
+    [InlineData("105013304:Eventual,Ddl,Edges,Snapshots,Trim,Purge,Resync,Join,Partitions,Crashes,ClockJumps,ReadErrors,DiskRollback")]
+
+    // A copy that was interrupted in a filtered table did not remove the deleted rows at the end of the table before it.
+    [InlineData("1072882291:Eventual,Edges,DeferredSync,SmallThresholds,Trim,Purge,Join,FilterChanges,Partitions,ClockJumps,DiskRollback,Swarm")]
+
+    // A relayed patch that also set a value repeated its folded increment.
+    [InlineData("1072909194:Eventual,Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Verify,Join,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,"
+        + "RaftLogs,Swarm,UniqueAttribute")]
+
+    // An origin did not pin its run when one copy brought both a delayed assignment and the increment after it.
+    [InlineData("112680725:Resync,Partitions,ClockJumps,Corruption,NodeLoss,Sql,EventualUpdates,RaftLogs,Swarm")]
+
     // Faults of the simulator's workloads.
+    [InlineData("105011529:Eventual,Leaves,Snapshots,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,Stalls,Crashes,ClockJumps,DiskRollback,"
+        + "CounterRuns,Swarm")]
+    [InlineData("348578989:ListAppend,Leaves,Trim,Purge,Verify,Join,Restore,Partitions,Stalls,Crashes,FullDisk,EventualUpdates,Swarm")]
+    [InlineData("203031931:ListAppend,Snapshots,SmallThresholds,Trim,Verify,Restore,Partitions,Crashes,FullDisk,RowLocks,ReadLeases,Sql,RaftLogs,"
+        + "Swarm,Publications")]
+    [InlineData("203032242:Edges,SmallThresholds,CounterRuns,Sql,ActiveActive,Swarm")]
+    [InlineData("998181981:Verify,Sql,ActiveActive,Swarm")]
+    [InlineData("893955181:Eventual,Ddl,LargeTransactions,Snapshots,Trim,Purge,Partitions,Crashes,ClockJumps,FullDisk,CounterRuns,RaftLogs,Swarm")]
+    [InlineData("893955904:Ddl,EventualDdl,ShardedDdl,Snapshots,DeferredSync,Partitions,FullDisk,Sql,EventualUpdates,ActiveActive,Sites,Publications")]
+    [InlineData("893957302:ReadErrors,Sql,RaftLogs,Swarm")]
+    [InlineData("392218168:Harper4,Trim,Purge,Join,Partitions")]
+    [InlineData("472098918:Eventual,FullySharded,OldRelease,AsyncDurability,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Stalls,Crashes,FullDisk,Swarm")]
+    [InlineData("1006827116:Edges,Restore,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,CounterRuns,Swarm")]
+    [InlineData("97814371:FullySharded,HotCounter,Edges,OldRelease,Snapshots,Trim,Purge,Resync,Join,Partitions,Stalls,Crashes,NodeLoss,Swarm")]
+    [InlineData("884501934:Eventual,Edges,Snapshots,SmallThresholds,Trim,Crashes,ReadErrors,Corruption,DiskRollback,Swarm")]
+    [InlineData("796609638:FullySharded,Leaves,Edges,Snapshots,SmallThresholds,Trim,Verify,Partitions,NodeLoss,CounterRuns,Swarm")]
+    [InlineData("796616639:Edges,SmallThresholds,Trim,Purge,Join,Drain,FilterChanges,ClockJumps,ReadErrors,Swarm")]
+    [InlineData("333102725:Ddl,SmallThresholds,Crashes,CounterRuns,Sql,RaftLogs,ActiveActive,Swarm")]
     [InlineData("577686952:Eventual,Snapshots,SmallThresholds,Partitions,DiskRollback,CounterRuns,Sql,ActiveActive,Sites,Publications")]
     [InlineData("577686561:SmallThresholds,Trim,Purge,Resync,Partitions,Crashes,CounterRuns,Sql,RaftLogs,Swarm")]
     [InlineData("674777944:Eventual,SmallThresholds,Trim,Join,Partitions,CounterRuns,Sql,EventualUpdates,ActiveActive,Sites")]

@@ -96,6 +96,10 @@ public sealed class SeedSpecs
     public void Edges_should_have_exactly_their_rows(Feature more) => Check(Feature.Edges | Faults | Purge | more, 10, EdgeHasRows, HubRefusedWrite);
 
     [Fact]
+    public void Edges_should_lose_no_write_that_they_withhold() =>
+        Check(Feature.Edges | WithheldWrites | Faults | Purge, 6, WriteStayedOnEdge, WithheldWriteSent);
+
+    [Fact]
     public void Harper_nodes_should_have_every_write() => Check(
         Mixed | Purge, 6, RelayedBy4, RelayedBy5, RelayedByOurs, RelayedToOriginal, V5Redialled, EarlyV5, TimeOfV5, Disbelieved, Settled, Evicted);
 

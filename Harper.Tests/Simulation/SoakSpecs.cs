@@ -13,13 +13,19 @@ public sealed class SoakSpecs
     {
         var (campaign, clock) = (new Campaign(), Stopwatch.StartNew());
         var next = Random.Shared.Next(int.MaxValue / 2);
+        var required = Enum.Parse<Feature>(Environment.GetEnvironmentVariable("HARPER_FEATURES") ?? nameof(Feature.None));
         Parallel.For(0, Environment.ProcessorCount, _ =>
         {
-            while (clock.Elapsed < LongRun.Budget) campaign.Add(History.Of(Setup.Of(Interlocked.Increment(ref next))));
+            while (clock.Elapsed < LongRun.Budget)
+            {
+                var setup = Setup.Of(Interlocked.Increment(ref next));
+                if (setup.Features.HasFlag(required)) campaign.Add(History.Of(setup));
+            }
         });
 
         var failures = campaign.DescribeFailures(shrinking: LongRun.Budget / 10);
         File.WriteAllText(Path.Combine(Campaign.Folder, "simulation.txt"), $"{failures}{campaign.Summary()}\n");
+        Assert.True(campaign.Histories > 0, "No seed has all features that HARPER_FEATURES names.");
         Assert.True(failures == "", "Some histories have failed: see simulation.txt among the results.");
     }
 

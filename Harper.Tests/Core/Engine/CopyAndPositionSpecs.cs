@@ -3,8 +3,10 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
+using Harper.Core.Mending;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Storage;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
@@ -213,13 +215,59 @@ public sealed class CopyAndPositionSpecs : IDisposable
         Assert.True(_database.Commit<CommitResult.Applied>(new CommitRequest.OwnWritesAhead(lost, peer)).Changed);
         var positions = _database.Engine.Positions;
         Assert.NotEqual(before, positions.Incarnation);
-        Assert.Equal((lost, newest), (positions.Floor[TestDatabase.Self], positions.Through[TestDatabase.Self]));
+        Assert.Equal(lost, positions.Floor[TestDatabase.Self]);
+        Assert.Equal(newest, _database.Log(after: newest).Single(entry => entry.Stamp.Version == positions.Through[TestDatabase.Self]).Previous);
         Assert.Equal(Guid.Empty, positions.PeerIncarnations[peer]);
         Assert.False(_database.Commit<CommitResult.Applied>(new CommitRequest.OwnWritesAhead(lost, peer)).Changed);
 
         // The other socket heard its name before, and nothing was known of it then.
         _database.Commit(new CommitRequest.Positions([new PositionUpdate.PeerIncarnation(peer, Guid.NewGuid())]));
         Assert.Equal(Guid.Empty, _database.Engine.Positions.PeerIncarnations[peer]);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void The_other_peers_should_be_copied_if_the_claimant_does_not_return_the_lost_writes(bool returnsThem)
+    {
+        var lost = _database.Now + 5000;
+        _database.Commit(new CommitRequest.Positions([new PositionUpdate.PeerIncarnation(B, Guid.NewGuid())]));
+        _database.Commit(new CommitRequest.OwnWritesAhead(lost, A));
+
+        var copy = Cursor("k") with { Vector = [new(TestDatabase.Self, returnsThem ? lost : lost - 1)] };
+        _database.Commit(new CommitRequest.CopyComplete(copy, null));
+
+        Assert.False(PeerMarks.MissesOwn(_database.Reopen().Positions, TestDatabase.Self));
+        foreach (var peer in (NodeName[])[A, B]) _database.Commit(new CommitRequest.OwnWritesAhead(lost, peer));
+        var positions = _database.Engine.Positions;
+        Assert.Equal((false, !returnsThem), (PeerMarks.HasLostOf(positions, A), PeerMarks.HasLostOf(positions, B)));
+    }
+
+    [Fact]
+    public void A_repaired_node_should_also_copy_from_a_peer_that_has_more_of_its_writes_than_the_first_source()
+    {
+        var written = _database.Write(Insert("lost")).Stamp.Version;
+        _database.Commit(new CommitRequest.Positions([new PositionUpdate.PeerIncarnation(A, Incarnation), new PositionUpdate.PeerIncarnation(B, Incarnation)]));
+        LostStretch[] lost = [new(Family.Rows, [], null, new("file", "bad block"))];
+        DatabaseMending.Mend(_database.Store, DatabaseName.Data, _database.Name, Guid.NewGuid, [], [], lost);
+        _database.Reopen();
+        _database.Commit(new CommitRequest.CopyComplete(Cursor("k") with { Vector = [new(TestDatabase.Self, written - 1)] }, null));
+
+        _database.Commit(new CommitRequest.OwnWritesAhead(written, B));
+
+        Assert.True(PeerMarks.HasLostOf(_database.Engine.Positions, B));
+    }
+
+    [Fact]
+    public void A_write_after_a_rollback_should_not_repeat_a_lost_version_while_the_clock_is_behind_the_log()
+    {
+        using var rolledBack = new TestDatabase();
+        foreach (var node in (TestDatabase[])[_database, rolledBack]) node.Receive(A, _database.Now + 30_000, 0, Put("early"));
+        var lost = _database.Write(Insert("lost")).Stamp.Version;
+
+        rolledBack.Now += 2000;
+        rolledBack.Reopen();
+        rolledBack.Write(Insert("new"));
+
+        Assert.True(rolledBack.Commit<CommitResult.Applied>(new CommitRequest.OwnWritesAhead(lost, A)).Changed);
     }
 
     [Fact]

@@ -39,6 +39,45 @@ public sealed class CopyRecoverySpecs
         Assert.True(new ReplicaState(database.Engine.Positions).Allows(ReplicaUse.ReadCurrent));
     }
 
+    /// <summary>The stored cursor ends before the last copied row, because the next message could have more changes of it.</summary>
+    [Fact]
+    public void A_restored_node_should_keep_the_last_copied_row_if_its_disk_fails_between_two_chunks()
+    {
+        var disk = new Alarms.FailingDisk();
+        using var database = new TestDatabase(disk.Wrap(new MemoryStore()));
+        CopiedChange[] rows = [new(Records.Put("a", ("x", 1)), new(100, Peer)), new(Records.Put("b", ("x", 2)), new(200, Peer))];
+        var copy = CopyFrom(Peer, [new(Peer, 200)]);
+        database.Receive(Peer, 100, 0, rows[0].Change);
+        database.Commit(new CommitRequest.Positions([new PositionUpdate.Restored()]));
+        database.Commit(new CommitRequest.CopyChunk([], copy) { IsStart = true });
+        database.Commit(new CommitRequest.CopyChunk([rows[0]], copy));
+
+        disk.Fails = true;
+        Assert.Throws<Harper.Core.Storage.StoreException>(() => database.Write(Records.Insert("local")));
+        disk.Fails = false;
+        Assert.True(database.Engine.TryRecover());
+        database.Commit(new CommitRequest.CopyChunk([rows[1]], copy));
+
+        Assert.Equal("id=a x=1", database.Read("a"));
+    }
+
+    /// <summary>A copied put lacks the attributes that its later patches have set.</summary>
+    [Fact]
+    public void A_stored_row_should_keep_its_attributes_while_the_copied_patch_that_sets_them_is_deferred()
+    {
+        using var database = new TestDatabase();
+        var future = database.Now + 90_000;
+        database.Receive(Other, 100, 0, Records.Put("a", ("x", 1), ("y", 1)));
+        CopiedChange[] row = [new(Records.Put("a", ("y", 2)), new(200, Peer)), new(Records.Patch("a", ("x", 3)), new(future, Peer))];
+
+        database.Commit(new CommitRequest.CopyChunk([.. row], CopyFrom(Peer, [new(Peer, future)])));
+
+        Assert.Equal("id=a x=1 y=1", database.Read("a"));
+        database.Now = future;
+        database.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.Equal("id=a x=3 y=2", database.Read("a"));
+    }
+
     [Fact]
     public void A_first_copy_should_complete_although_the_first_commit_of_the_cluster_overtakes_it()
     {
@@ -182,21 +221,48 @@ public sealed class CopyRecoverySpecs
         }
     }
 
-    [Fact]
-    public void A_session_token_should_not_be_met_by_a_copied_change_that_is_deferred()
+    /// <summary>The deferred row may have overwritten any write that the copy's vector claims, also an earlier one of its own origin.</summary>
+    [Theory]
+    [InlineData("peer")]
+    [InlineData("other")]
+    public void A_copy_should_meet_no_session_token_while_one_of_its_rows_is_deferred(string writer)
     {
         using var database = new TestDatabase();
-        database.Commit(new CommitRequest.Positions([new PositionUpdate.MarkHistory()]));
-        var (shown, deferred) = (new Stamp(database.Now, Peer), new Stamp(database.Now + 90_000, Peer));
-        var copy = CopyFrom(Peer, [new(Peer, deferred.Version)]);
-        database.Commit(new CommitRequest.CopyChunk([new(Records.Put("a"), shown), new(Records.Put("b"), deferred)], copy));
+        var origin = new NodeName(writer);
+        database.Receive(origin, 100, 0, Records.Put("a", ("x", "first")));
+        database.Write(Records.Upsert("own"));
+        var own = database.Engine.Positions.Through[TestDatabase.Self];
+        var (overwritten, deferred) = (database.Now, new Stamp(database.Now + 90_000, Peer));
+        var copy = CopyFrom(Peer, [new(Other, overwritten), new(Peer, deferred.Version)]);
+        database.Commit(new CommitRequest.CopyChunk([new(Records.Put("a", ("x", "newest")), deferred)], copy));
         database.Commit(new CommitRequest.CopyComplete(copy, null));
-        Assert.InRange(database.Engine.Positions.VisibleVector[Peer], shown.Version, Math.BitDecrement(deferred.Version));
-        Assert.InRange(database.Reopen().Positions.VisibleVector[Peer], shown.Version, Math.BitDecrement(deferred.Version));
+        Assert.Equal("id=a x=first", database.Read("a"));
+        Assert.Equal((100, own), (Visible(origin), Visible(TestDatabase.Self)));
+
+        database.Reopen();
+        Assert.InRange(Visible(origin), 0, 100);
+        Assert.Equal(own, Visible(TestDatabase.Self));
 
         database.Now += 90_000;
         database.Commit(new CommitRequest.ReleaseQuarantine());
-        Assert.Equal(deferred.Version, database.Engine.Positions.VisibleVector[Peer]);
+        Assert.Equal(("id=a x=newest", overwritten, deferred.Version), (database.Read("a"), Visible(Other), Visible(Peer)));
+
+        double Visible(NodeName node) => database.Engine.Positions.VisibleVector[node];
+    }
+
+    [Fact]
+    public void A_transaction_that_the_source_defers_should_not_hold_back_the_session_tokens_of_its_copy()
+    {
+        using var database = new TestDatabase();
+        var transaction = new Transaction(new Stamp(database.Now + 90_000, Other), null, [Records.Put("a")]);
+        var entry = new QuarantinedTransaction(transaction, Other, "it is ahead of the clock", database.Now, database.Now + 30_000);
+        var copy = CopyFrom(Peer, [new(Peer, 200)]);
+        database.Commit(new CommitRequest.CopyChunk([new(Records.Put("a"), new Stamp(200, Peer))], copy));
+        database.Commit(new CommitRequest.Held(new HeldTransaction(entry, IsCopied: false), Peer));
+        database.Commit(new CommitRequest.CopyComplete(copy, null));
+
+        Assert.Equal(200, database.Engine.Positions.VisibleVector[Peer]);
+        Assert.Equal(200, database.Reopen().Positions.VisibleVector[Peer]);
     }
 
     [Theory]

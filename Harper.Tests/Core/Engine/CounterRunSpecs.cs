@@ -1,5 +1,6 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Mending;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -96,6 +97,25 @@ public sealed class CounterRunSpecs : IDisposable
         Stream(_office, _depot);
 
         AssertSold(5030, _depot);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_repaired_origin_should_keep_exactly_the_increments_after_a_late_assignment(bool losesLog)
+    {
+        Sell(_shop, 20);
+        Write(_office, Update("k", ("sold", 5000)));
+        Sell(_shop, 30);
+        using (var batch = _shop.Store.CreateBatch())
+        {
+            batch.DeleteRange(losesLog ? Family.Log : Family.Index, [], [0xFF]);
+            _shop.Store.Write(batch, sync: false);
+        }
+
+        DatabaseMending.Mend(_shop.Store, DatabaseName.Data, _shop.Name, Guid.NewGuid, [], [], []);
+        _shop.Reopen();
+        Stream(_office, _shop);
+
+        AssertSold(5030, _shop);
     }
 
     [Theory, InlineData(true), InlineData(false)]

@@ -82,6 +82,17 @@ public sealed class CounterWatermarkSpecs : IDisposable
     }
 
     [Fact]
+    public void An_increment_that_was_folded_beside_a_Harper_node_should_count_again_on_a_newer_base()
+    {
+        var (increment, stamp) = (Patch("k", ("c", Add(3))), new Stamp(510, B));
+        var folded = Counter.SettleWithTraces(RowMerge.Apply(_one.Row("k"), increment, stamp, null).Row, 600);
+
+        var rebased = RowMerge.Apply(folded, Put("k", ("c", 100)), new Stamp(505, A), null).Row;
+
+        Assert.Equal("c=103 id=k", Text(Counter.Visible(RowMerge.Apply(rebased, increment, stamp, null).Row)));
+    }
+
+    [Fact]
     public void An_earlier_release_should_read_a_watermark_as_an_increment_by_zero()
     {
         _one.Receive(B, 502, 0, Patch("k", ("c", Add(3))));

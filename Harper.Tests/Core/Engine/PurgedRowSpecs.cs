@@ -82,6 +82,45 @@ public sealed class PurgedRowSpecs : IDisposable
         Assert.Equal(purges.PurgedTo, PurgeState.Of(_voter.Reopen().Positions, _voter.Engine.Catalog, Peer, _leader.Name).PurgedTo);
     }
 
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, "id=a")]
+    public void Only_a_known_member_should_bring_back_a_row_of_an_eventually_consistent_table(bool isNewMember, string? expected)
+    {
+        using var node = new TestDatabase();
+        var put = new CopiedChange(Records.Put("a"), node.Write(Records.Insert("a")).Stamp);
+        node.Write(Records.Delete("a"));
+        var positions = node.Engine.Positions;
+        node.Commit(new CommitRequest.Settle(positions.Head));
+        if (!isNewMember) node.Commit(new CommitRequest.Positions([new PositionUpdate.Confirmed(Peer, positions.Head)]));
+
+        var copy = CopyFrom(Peer) with { Vector = positions.Through, Purges = new PurgeState([], TableFilter.All, TableFilter.All) };
+        node.Commit(new CommitRequest.CopyChunk([put], copy));
+
+        Assert.Equal(expected, node.Read("a"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_new_member_should_lose_a_deleted_row_that_a_rolled_back_source_has_sent(bool isInterrupted)
+    {
+        using TestDatabase healthy = new(), joiner = new(self: Peer);
+        var put = new CopiedChange(Records.Put("a"), healthy.Write(Records.Insert("a")).Stamp);
+        healthy.Write(Records.Delete("a"));
+        healthy.Commit(new CommitRequest.Settle(healthy.Engine.Positions.Head));
+        var stale = CopyFrom(new("stale")) with { Vector = [new(healthy.Name, put.Stamp.Version)] };
+        joiner.Commit(new CommitRequest.CopyChunk([put], stale with { Table = TestDatabase.Dogs, After = put.Change.Key, Rows = 1 }));
+        if (!isInterrupted) joiner.Commit(new CommitRequest.CopyComplete(stale, null));
+
+        var purges = PurgeState.Of(healthy.Engine.Positions, healthy.Engine.Catalog, healthy.Name, Peer);
+        var copy = CopyFrom(healthy.Name) with { Vector = healthy.Engine.Positions.Through, Purges = purges };
+        joiner.Commit(new CommitRequest.CopyChunk([], copy) { IsStart = true });
+        joiner.Commit(new CommitRequest.CopyChunk([], copy) { EmptyTable = TestDatabase.Dogs });
+
+        Assert.Null(joiner.Read("a"));
+    }
+
     [Fact]
     public void A_stale_peer_should_not_bring_its_tombstone_back()
     {

@@ -102,6 +102,20 @@ public sealed class SetBackSpecs : IDisposable
     }
 
     [Fact]
+    public void A_copy_that_resumes_in_a_filtered_table_should_have_removed_the_last_rows_of_the_table_before()
+    {
+        Begin();
+        Chunk("k1", Copied(501, Put("k1", ("x", 1))), Copied(502, Put("k2", ("x", 2))));
+        var inNextTable = Cursor("k1") with { Table = new TableName("zebra") };
+        _database.Commit(new CommitRequest.CopyChunk([], inNextTable));
+
+        _database.Commit(new CommitRequest.CopyChunk([], inNextTable) { IsStart = true });
+        _database.Commit(new CommitRequest.CopyComplete(inNextTable, null));
+
+        Assert.Equal(("id=k2 x=2", null), (_database.Read("k2"), _database.Read("k3")));
+    }
+
+    [Fact]
     public void A_table_that_is_excluded_during_the_copy_should_keep_its_other_rows()
     {
         Begin();

@@ -60,6 +60,43 @@ public sealed class SettledSumSpecs : IDisposable
         Assert.Equal("c=9 id=k", _database.Read("k"));
     }
 
+    /// <summary>The origin had lost the increment in a restore, and another node has it back from its own backup.</summary>
+    [Theory, InlineData("x", "c=3 id=k x=5"), InlineData("c", "c=8 id=k")]
+    public void An_increment_below_the_settled_version_should_count_if_the_row_has_folded_nothing(string attribute, string expected)
+    {
+        _database.Commit(new CommitRequest.Positions([new PositionUpdate.PeerIncarnation(A, Guid.NewGuid())]));
+        _database.Receive(A, 501, 0, Put("k", (attribute, 5)));
+        _database.Receive(A, 503, 501, Put("other", ("x", 1)));
+        _database.Commit(new CommitRequest.Settle(700));
+        _database.Commit(new CommitRequest.MergeRows([new(Put("k", (attribute, 5)), new(501, A)), Added(502, 3)], B));
+        Assert.Equal(expected, _database.Read("k"));
+    }
+
+    [Fact]
+    public void An_increment_below_the_settled_version_should_count_if_it_is_above_the_watermark_of_its_origin()
+    {
+        _database.Commit(new CommitRequest.Positions([new PositionUpdate.PeerIncarnation(A, Guid.NewGuid())]));
+        _database.Receive(A, 501, 0, Put("k", ("c", 5)));
+        _database.Receive(A, 502, 501, Patch("k", ("c", Add(3))));
+        _database.Receive(A, 504, 502, Put("other", ("x", 1)));
+        _database.Commit(new CommitRequest.Settle(700));
+        _database.Commit(new CommitRequest.MergeRows([Base(5), Added(502, 3), Added(503, 4)], B));
+        Assert.Equal("c=12 id=k", _database.Read("k"));
+    }
+
+    [Fact]
+    public void A_folded_increment_should_not_count_again_because_another_counter_of_its_patch_was_assigned_since()
+    {
+        var both = Patch("k", ("c", Add(3)), ("d", Add(1)));
+        _database.Receive(A, 501, 0, Put("k", ("c", 5)));
+        _database.Receive(A, 502, 501, both);
+        _database.Receive(A, 503, 502, Patch("k", ("c", Add(4))));
+        _database.Commit(new CommitRequest.Settle(700));
+        _database.Receive(A, 704, 503, Patch("k", ("d", 9)));
+        _database.Commit(new CommitRequest.MergeRows([Base(5), new(both, new(502, A))], B));
+        Assert.Equal("c=12 d=9 id=k", _database.Read("k"));
+    }
+
     [Fact]
     public void Additions_that_came_summed_should_not_count_again_from_a_source_without_a_vector()
     {

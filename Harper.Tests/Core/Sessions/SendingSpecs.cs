@@ -1,9 +1,13 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
 using Harper.Core.Wire.Control;
 using Xunit;
 using static Harper.Tests.Core.Sessions.SessionScenes;
@@ -260,6 +264,40 @@ public sealed class SendingSpecs
 
         var empty = WithHistory with { Head = 0 };
         Of<SendingEffect.Close>(On(AfterCopy(empty, request), empty, new SendingEvent.OwnCopyChanged(true)));
+    }
+
+    /// <summary>The peer lacks all of a third origin, so the stream reads the log from its beginning.</summary>
+    [Fact]
+    public void Rule_33_the_stream_after_a_resumed_copy_should_omit_the_unordered_entries_that_the_copy_covers()
+    {
+        var resume = new CopyResume(Now - 20, Dog, Harper.Core.Keys.KeyCodec.FromNumber(3), CopyWalk.OrderVersion);
+        var plan = Of<SendingEffect.Copy>(Ask(Start(Here, OursNamed(Peer)), Here, new SubscriptionEntry(Self, Now) { CopyResume = resume })).Plan.Then;
+        LoggedTransaction[] log = [Unordered(Now - 30), Unordered(Now - 10)];
+        var catalog = new DatabaseCatalog(DatabaseName.Data, FrozenDictionary<TableName, TableDefinition>.Empty);
+
+        var sent = new LogSelection(plan, Self).Select(new LogStretch([.. log], Now), catalog, [], drained: true).Send;
+
+        Assert.Equal((0, Now - 10), (plan.After, Assert.Single(sent).Position));
+
+        static LoggedTransaction Unordered(double position) => new(position, new Stamp(Now - 100, Self), RemoteResolution.Unordered, null, []);
+    }
+
+    /// <summary>The peer has refused the edge's changes for a while, because one was far ahead of its clock.</summary>
+    [Fact]
+    public void Rule_51_a_peer_should_get_the_late_changes_of_an_edge_that_follow_one_that_it_lacks()
+    {
+        var edge = new NodeName("edge");
+        var starts = ImmutableDictionary<NodeName, double>.Empty.Add(edge, Now - 90);
+        var plan = new SendPlan(0, starts, ByVersion: true, OnlyStarts: false, [], Ends: [], TableFilter.All) { Passed = Now, RowsAfter = Now };
+        LoggedTransaction[] log = [Late(Now - 30), new(Now - 20, new Stamp(Now - 20, edge), Now - 90, null, []), Late(Now - 10)];
+        var catalog = new DatabaseCatalog(DatabaseName.Data, FrozenDictionary<TableName, TableDefinition>.Empty);
+        var selection = new LogSelection(plan, Self) { IsEdge = origin => origin == edge };
+
+        var sent = selection.Select(new LogStretch([.. log], Now), catalog, [], drained: true).Send;
+
+        Assert.Equal([Now - 20, Now - 10], sent.Select(entry => entry.Position));
+
+        LoggedTransaction Late(double position) => new(position, new Stamp(Now - 100, edge), RemoteResolution.Unordered, null, []);
     }
 
     [Fact]

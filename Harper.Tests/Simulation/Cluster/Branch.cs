@@ -73,6 +73,8 @@ internal enum Branch
     NodeDrained,
     EdgeHasRows,
     HubRefusedWrite,
+    WriteStayedOnEdge,
+    WithheldWriteSent,
     ShardedRead,
     RowsMoved,
     TableRewritten,

@@ -97,8 +97,12 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
         if (Chance.Next(12) == 0 && HolderOf(Any(Nodes)) is { } holder) holder.Work(Chance.Next(holder.Jobs));
     }
 
-    /// <summary>A replica that has lost writes of its own starts a new incarnation, and cannot know whether it has lost rows too.</summary>
-    public override void MayHaveLost(Func<TableName, Stamp, bool> isAtRisk) => MayReportLoss |= Setup.Has(Feature.SingleReplica);
+    /// <summary>
+    /// A replica that has lost writes of its own starts a new incarnation, and cannot know whether it has lost rows too. Three such nodes can be all
+    /// replicas of a row.
+    /// </summary>
+    public override void MayHaveLost(Func<TableName, Stamp, bool> isAtRisk) =>
+        MayReportLoss |= Setup.Has(Feature.SingleReplica) || Cluster.FileLosses.Distinct().Count() >= 3;
 
     public override void Tick()
     {

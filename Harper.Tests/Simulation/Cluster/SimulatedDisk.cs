@@ -18,6 +18,9 @@ internal sealed class SimulatedDisk(MemoryStore files) : IOrderedStore
     /// <summary>Set while the writer or a stream runs, so that the reads of the oracles never fail.</summary>
     public bool MayFailReads { get; set; }
 
+    /// <summary>A failure after a write leaves the outcome of a client's write unknown, and the oracles need its version.</summary>
+    public bool StopsFailingAfterWrite { get; set; }
+
     public bool Recovers => true;
 
     IStoreFolders? IOrderedStore.Folders => files.Folders;
@@ -36,6 +39,7 @@ internal sealed class SimulatedDisk(MemoryStore files) : IOrderedStore
     {
         if (IsFull) throw new StoreException(StoreFault.DiskFull, "the disk is full");
         files.Write(batch, sync);
+        MayFailReads &= !StopsFailingAfterWrite;
     }
 
     public long ApproximateBytes(Family family) => files.ApproximateBytes(family);

@@ -224,6 +224,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         _unanswered.Clear();
         _unlogged.Clear();
         foreach (var transaction in logged) Marked = (Marked.Mark.With(transaction.Stamp.Version), Marked.At);
+        if (!logged.IsEmpty) LogEnd = logged[^1].Position;
         foreach (var each in answered) _answers.Enqueue(each);
         SendAnswers();
         if (_world.Trace is not null) _tracedRows.NoteChanges(_world, this);
@@ -270,15 +271,12 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         Engine.Commit([new CommitRequest.Positions([new PositionUpdate.Restored()])], Now);
     }
 
-    public bool WasRepaired { get; private set; }
-
     /// <summary>Loses some rows, and starts with what the repair of its files can save.</summary>
     /// <param name="crashes">It restarts once more after the repair, and so forgets the repair's report.</param>
     public void Corrupt(bool crashes)
     {
-        WasRepaired = true;
         var lost = Disk.LoseRows(_world.Chance);
-        var report = DatabaseMending.Mend(Disk.Files, Name, Self, _world.NextGuid, [], [], [lost]);
+        var report = DatabaseMending.Mend(Disk.Files, Name, Self, _world.NextGuid, [], [], [lost], _settings.Dialect);
         SetBack(Backup());
         if (report.NeedsRows && !crashes) Commit(new CommitRequest.Positions([new PositionUpdate.RowsLost()]));
     }
@@ -302,6 +300,8 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     }
 
     public IReadView OpenView() => Engine.OpenView(Now);
+
+    public double LogEnd { get; private set; }
 
     public LogStretch ReadLog(double after, int maxBytes) => Engine.ReadLog(after, maxBytes);
 
@@ -327,6 +327,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     {
         Engine = DatabaseEngine.Open(Disk, DatabaseName.Data, Self, _settings, Now, _world.NextGuid);
         (Marked, RefusesWrites) = ((SettlementMark.At(Engine.Positions.Head), Now), null);
+        LogEnd = Engine.Positions.Head;
         if (_world.Setup.Has(Feature.Snapshots)) UseSnapshots();
     }
 
@@ -338,6 +339,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
             if (Engine.TryRecover())
             {
                 (RefusesWrites, Disk.MayFailReads) = (null, true);
+                Disk.StopsFailingAfterWrite = requests.Exists(request => request is CommitRequest.Local);
                 return PutsOffSyncs ? ((IDatabaseEngine)Engine).CommitOrShow(requests, Now) : Engine.Commit(requests, Now);
             }
         }

@@ -102,6 +102,21 @@ internal sealed class RowLedger(TableName table)
         return null;
     }
 
+    /// <summary>Whether a node may have copied a run of increments that began before another node's assignment, and ended after it.</summary>
+    public bool MayAwaitSplit(SimulatedNode node, RecordKey key)
+    {
+        var entries = EntriesOf(key);
+        var copied = node.Engine.Positions.Floor;
+        return entries.Where(entry => entry.Write.Replaces || entry.Write.Values.Any(value => value.Name == "c")).Any(assignment =>
+            entries.Where(IsCopiedIncrement).GroupBy(entry => entry.Stamp.Origin)
+                .Any(run => run.Key != assignment.Stamp.Origin && run.First().Stamp < assignment.Stamp && run.Last().Stamp > assignment.Stamp));
+
+        bool IsCopiedIncrement(Entry entry) =>
+            entry.Write.Values is [.., ("+c", _)] && entry.Stamp.Version <= copied.GetValueOrDefault(entry.Stamp.Origin);
+    }
+
+    public bool HasDoubts(RecordKey key) => EntriesOf(key).Exists(entry => entry.IsInDoubt);
+
     public string StoryOf(RecordKey key) => string.Join(", ", EntriesOf(key).TakeLast(12)
         .Select(entry => $"{entry.Write} {ReplicationTrace.Text(entry.Stamp)}{(entry.IsInDoubt ? " (in doubt)" : "")}"));
 

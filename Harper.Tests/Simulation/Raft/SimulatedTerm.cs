@@ -46,7 +46,7 @@ internal sealed partial class SimulatedTerm(SimulatedCluster cluster, SimulatedV
 
     private DecidedChanges Decided => leader.Machine.Decided;
 
-    private LeaderLocks Locks => field ??= new(
+    public LeaderLocks Locks => field ??= new(
         new LockSessions(number, number - 1, _beganAt + ReclaimMs) { HeadStartMs = IsQuorumDistant ? 0 : ReclaimMs / 2 },
         new VirtualTime(cluster), _ended.Token)
     {

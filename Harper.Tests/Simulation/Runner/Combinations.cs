@@ -16,7 +16,8 @@ internal static class Combinations
     public const Feature Tables = Eventual | Expiry | RecreatedTables | Feature.Messages | Raft | Sharding | HarperNodes;
 
     /// <summary>These take no part in the first draw, so that older seeds keep their other features.</summary>
-    private const Feature Later = Feature.Sql | ActiveActive | Feature.Sites | Feature.Publications | CounterRuns | RaftLogs | Swarm | UniqueAttribute;
+    private const Feature Later = Feature.Sql | ActiveActive | Feature.Sites | Feature.Publications | CounterRuns | RaftLogs | Swarm | UniqueAttribute
+        | WithheldWrites;
     private const Feature Rules = SingleReplica | ShardByValue | GeoPinned | HotCounter;
     private const Feature Network = Partitions | Stalls | Crashes;
 
@@ -25,7 +26,7 @@ internal static class Combinations
         (LargeTransactions, Ddl), (ShardedDdl, EventualDdl), (SingleReplica, Sharding), (TableFilters, Eventual),
         (ShardByValue | GeoPinned | HotCounter | GuardedShards, FullySharded), (GuardedShards | FilterChanges, Feature.Edges),
         (OldRelease, Feature.Messages | FullySharded), (CopiesAtRest, HarperNodes), (RowLocks | ReadLeases, ListAppend),
-        (ActiveActive | Feature.Publications, Feature.Sql), (Feature.Sites, ActiveActive), (RaftLogs, Raft),
+        (ActiveActive | Feature.Publications, Feature.Sql), (Feature.Sites, ActiveActive), (RaftLogs, Raft), (WithheldWrites, Feature.Edges),
     ];
 
     private static readonly Func<Setup, bool>[] Exclusions =
@@ -38,7 +39,7 @@ internal static class Combinations
         // The product documents a loss for these.
         Apart(SingleReplica, NodeLoss),
         Apart(Feature.Messages, Copies | DataLoss | ColdStart | TableFilters | FilterChanges),
-        Apart(EventualDdl, DataLoss | Drain),
+        Apart(EventualDdl | WithheldWrites, DataLoss | Drain),
         Apart(RecreatedTables | Expiry, ClockJumps),
 
         // The scripted Harper nodes implement only a part of Harper.
@@ -82,7 +83,7 @@ internal static class Combinations
         if (random.Next(2) == 0) chosen = Add(chosen, ActiveActive);
         if (random.Next(2) == 0) chosen = Add(chosen, Feature.Publications);
         if (random.Next(3) == 0) chosen = Add(chosen, CounterRuns);
-        return Add(chosen, Feature.Sites);
+        return Add(Add(chosen, Feature.Sites), WithheldWrites);
     }
 
     /// <summary>Adds a feature unless that is excluded.</summary>
@@ -94,7 +95,7 @@ internal static class Combinations
         Sharded or RecreatedTables or Feature.Messages or Receivers or Chains or Harper4 or Harper5 or Line => 5,
         FullySharded or Expiry or EventualDdl or Feature.EventualUpdates or ClockJumps or AsyncDurability or NodeLoss or Drain => 12,
         Eventual or Partitions or Crashes or Trim or Purge or LargeTransactions or SmallThresholds => 60,
-        Ddl or Join or Feature.Snapshots or CopiesAtRest or FilterChanges or RowLocks => 40,
+        Ddl or Join or Feature.Snapshots or CopiesAtRest or FilterChanges or RowLocks or WithheldWrites => 40,
         _ => Rules.HasFlag(feature) ? 30 : 22,
     };
 

@@ -77,6 +77,9 @@ public enum Feature : long
     /// <summary>A counter is hot from its second unsettled increment.</summary>
     CounterRuns = 1L << 50,
 
+    /// <summary>Edges have a table whose sending filter is narrower than its receiving filter.</summary>
+    WithheldWrites = 1L << 51,
+
     /// <summary>PostgreSQL sessions on tables of their own.</summary>
     Sql = 1L << 55,
 

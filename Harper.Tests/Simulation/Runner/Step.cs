@@ -66,6 +66,7 @@ internal enum StepKind
     ReadSlot,
     IsolateOneWay,
     WriteUnique,
+    WriteWithheld,
 }
 
 /// <summary>A step draws its node and its values from its own seed, so it stays the same when the shrinker removes other steps.</summary>

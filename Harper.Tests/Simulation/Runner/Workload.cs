@@ -32,6 +32,7 @@ internal abstract class Workload(SimulatedCluster cluster)
         if (setup.Has(Feature.ReadLeases)) yield return new SimulatedLeases(cluster);
         if (setup.Has(Feature.Eventual)) yield return new EventualWorkload(cluster);
         if (setup.Has(Feature.Edges)) yield return new EdgeWorkload(cluster);
+        if (setup.Has(Feature.WithheldWrites)) yield return new WithheldWriteWorkload(cluster);
         if (setup.Has(Feature.Expiry)) yield return new ExpiryWorkload(cluster);
         if (setup.Has(Feature.RecreatedTables)) yield return new RecreationWorkload(cluster);
         if (setup.Has(Feature.Ddl)) yield return new SchemaWorkload(cluster);

@@ -49,8 +49,10 @@ public sealed class SqlScenarioSpecs
         Assert.Equal("40001", Ask(cluster, client, "COMMIT").State);
     });
 
-    [Fact]
-    public void A_large_transaction_whose_cascade_has_missed_a_new_child_should_be_retryable() => Scenario.Run(Feature.Sql, 1, (_, cluster) =>
+    [Theory]
+    [InlineData("INSERT INTO p SELECT generate_series(1, 10100)")]
+    [InlineData("ALTER TABLE p ADD n int")]
+    public void A_transaction_whose_cascade_has_missed_a_new_child_should_be_retryable(string next) => Scenario.Run(Feature.Sql, 1, (_, cluster) =>
     {
         var server = new SimulatedServer(cluster, cluster.Nodes[0]);
         using SimulatedConnection client = server.Rent(), other = server.Rent();
@@ -60,7 +62,7 @@ public sealed class SqlScenarioSpecs
         Assert.Equal("INSERT 0 1", Ask(cluster, other, "INSERT INTO c VALUES (1, 0)").Text);
 
         Assert.Equal("DELETE 1", Ask(cluster, client, "CREATE INDEX ON c (p); DELETE FROM p WHERE id = 0").Text);
-        Assert.Equal("40001", Ask(cluster, client, "INSERT INTO p SELECT generate_series(1, 10100); COMMIT").State);
+        Assert.Equal("40001", Ask(cluster, client, $"{next}; COMMIT").State);
         Ask(cluster, client, "ROLLBACK");
     });
 
@@ -99,9 +101,69 @@ public sealed class SqlScenarioSpecs
             Assert.Equal(state is null ? "SELECT 1 (11)" : "SELECT 1 (1)", Ask(cluster, other, "SELECT sum(n) FROM p").ToString());
         });
 
-    private static SqlAnswer Ask(SimulatedCluster cluster, SimulatedConnection connection, string sql)
+    [Theory]
+    [InlineData("ALTER TABLE p ALTER COLUMN n TYPE text", "ADD COLUMN a int", "40001")]
+    [InlineData("TRUNCATE p", "ADD COLUMN a int", "40001")]
+    [InlineData("DELETE FROM p", "ALTER COLUMN n TYPE text", "40001")]
+    [InlineData("INSERT INTO p VALUES (3, 0)", "ADD COLUMN a int", null)]
+    public void An_altered_table_should_not_be_read_unless_the_snapshot_has_its_rows(string concurrent, string action, string? state) =>
+        Scenario.Run(Feature.Sql, 1, (_, cluster) =>
+        {
+            var server = new SimulatedServer(cluster, cluster.Nodes[0]);
+            using SimulatedConnection client = server.Rent(), other = server.Rent();
+            Ask(cluster, client, "CREATE TABLE p (id int PRIMARY KEY, n int); INSERT INTO p VALUES (1, 0), (2, 0)");
+            Ask(cluster, client, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+            Assert.Null(Ask(cluster, other, concurrent).State);
+
+            Assert.Null(Ask(cluster, client, $"ALTER TABLE p {action}").State);
+            var count = Ask(cluster, client, "SELECT count(*) FROM p");
+            Assert.Equal(state ?? "SELECT 1 (2)", count.State ?? count.ToString());
+        });
+
+    [Theory]
+    [InlineData("RENAME n TO m", "42703")]
+    [InlineData("ADD CHECK (n < 1)", "23514")]
+    [InlineData("ADD COLUMN a int NOT NULL DEFAULT 7", null)]
+    public void An_update_after_DDL_should_see_the_schema_change_that_it_has_waited_for(string action, string? state) =>
+        Scenario.Run(Feature.Sql, 1, (_, cluster) =>
+        {
+            var server = new SimulatedServer(cluster, cluster.Nodes[0]);
+            using SimulatedConnection client = server.Rent(), other = server.Rent();
+            Ask(cluster, client, "CREATE TABLE p (id int PRIMARY KEY, n int); INSERT INTO p VALUES (1, 0)");
+            Ask(cluster, client, "BEGIN; CREATE TABLE q (id int PRIMARY KEY)");
+            Assert.Null(Ask(cluster, other, $"BEGIN; ALTER TABLE p {action}").State);
+
+            var updating = client.AskAsync("UPDATE p SET n = n + 1 WHERE id = 1", isExtended: false);
+            cluster.Pass(SimulatedCluster.Second);
+            Assert.False(updating.IsCompleted);
+            Assert.Null(Ask(cluster, other, "COMMIT").State);
+            Assert.Equal(state, AnswerOf(cluster, updating).State);
+            Assert.Null(Ask(cluster, client, "COMMIT").State);
+        });
+
+    [Fact]
+    public void An_update_that_has_waited_for_a_conversion_should_keep_no_lock_of_the_leader() => Scenario.Run(Feature.Sql, 1, (_, cluster) =>
     {
-        var asking = connection.AskAsync(sql, isExtended: false);
+        var server = cluster.Get<SqlWorkload>().ServerOn(cluster.Nodes[0]);
+        using SimulatedConnection client = server.Rent(), other = server.Rent();
+        Ask(cluster, client, "CREATE TABLE p (id int PRIMARY KEY, n int); INSERT INTO p VALUES (1, 0)");
+        Assert.Null(Ask(cluster, other, "BEGIN; ALTER TABLE p SET (consistency = eventual, constraints = local)").State);
+        Ask(cluster, client, "BEGIN");
+        var updating = client.AskAsync("UPDATE p SET n = n + 1 WHERE id = 1", isExtended: false);
+        cluster.Pass(SimulatedCluster.Second);
+        Assert.Null(Ask(cluster, other, "COMMIT").State);
+
+        Assert.Equal("UPDATE 1", AnswerOf(cluster, updating).ToString());
+        cluster.Pass(SimulatedCluster.Second);
+        Assert.DoesNotContain(cluster.Get<SimulatedRaft>().Current!.Locks.List(), held => held.Table == "p");
+        Assert.Null(Ask(cluster, client, "COMMIT").State);
+    });
+
+    private static SqlAnswer Ask(SimulatedCluster cluster, SimulatedConnection connection, string sql) =>
+        AnswerOf(cluster, connection.AskAsync(sql, isExtended: false));
+
+    private static SqlAnswer AnswerOf(SimulatedCluster cluster, Task<SqlAnswer> asking)
+    {
         cluster.Until("the session answers", () => asking.IsCompleted);
         return asking.Result;
     }

@@ -90,7 +90,10 @@ internal sealed class MembershipSteps(SimulatedCluster cluster) : Workload(clust
         var faults = Cluster.Get<NodeFaults>();
         if (!MayLeave(node) || !(Setup.Has(Feature.ColdStart) || faults.CanSpare(node))) return null;
         faults.LoseFiles(node);
-        var isRemoved = Chance.Next(2) == 0 || Setup.Has(Feature.Purge | Feature.Drain);
+
+        // An edge can get a copy of a sharded table only once the lost replica is removed.
+        var blocksCopies = Setup.Has(Feature.FullySharded) && Setup.Has(Feature.Edges);
+        var isRemoved = Chance.Next(2) == 0 || Setup.Has(Feature.Purge | Feature.Drain) || blocksCopies;
         if (isRemoved) Cluster.Remove(node);
         else Cluster.Stop(node);
         return isRemoved ? $"{node} fails for good, and is removed" : $"{node} fails for good";

@@ -39,8 +39,10 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
         foreach (var node in Nodes)
         {
             if (node.Disk.IsFull && Chance.Next(3) == 0) node.Disk.IsFull = false;
-            if (node.RefusesWrites is not null || (Setup.Has(Feature.ClockJumps) && node.Engine.Counts.QuarantinedTransactions > 0))
-                node.Enqueue(new CommitRequest.ReleaseQuarantine(), _ => { });
+
+            // A drain waits for a tick without commits.
+            var mayHaveDueChanges = Setup.Has(Feature.ClockJumps) && node.Engine.Counts.QuarantinedTransactions > 0 && !node.IsDraining;
+            if (node.RefusesWrites is not null || mayHaveDueChanges) node.Enqueue(new CommitRequest.ReleaseQuarantine(), _ => { });
         }
     }
 
@@ -56,11 +58,24 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
         Cluster.FileLosses.Add(node.Self);
         node.HasLostFiles = true;
         var intact = Nodes.FindAll(each => each is { HasLostFiles: false, IsDraining: false, Role: not NodeRole.Edge });
-        Cluster.Workloads.ForEach(workload => workload.MayHaveLost((table, stamp) => MayBeReused(stamp) || !intact.Exists(each => Has(each, table, stamp))));
+        Cluster.Workloads.ForEach(workload => workload.MayHaveLost((table, stamp) =>
+            MayBeReused(stamp)
+            || !intact.Exists(each => Has(each, table, stamp) && !MayHaveOnlySum(each, table, stamp) && !MayHaveGap(each, stamp))));
         _reusable.Add((new Stamp(node.VersionOf(node.Self), node.Self), node.Now));
 
         bool MayBeReused(Stamp stamp) => stamp.Origin == node.Self
             && _reusable.Exists(lost => lost.Last.Origin == stamp.Origin && lost.From < stamp.Version && stamp.Version < lost.Last.Version);
+
+        // The vector of a copy from a rolled-back origin passes over its lost writes, which may still be on this node only.
+        bool MayHaveGap(SimulatedNode other, Stamp stamp) => stamp.Origin != node.Self && stamp.Origin != other.Self
+            && Cluster.FileLosses.Contains(stamp.Origin) && HasCopied(other, stamp);
+
+        static bool HasCopied(SimulatedNode other, Stamp stamp) =>
+            other.Engine.Positions.CopiedAt.ContainsKey(stamp.Origin) && stamp.Version <= other.Engine.Positions.Floor.GetValueOrDefault(stamp.Origin);
+
+        // A copy brings only the ends of a run of increments, and only its origin can split it for a delayed write (known limits).
+        bool MayHaveOnlySum(SimulatedNode other, TableName table, Stamp stamp) => stamp.Origin == node.Self
+            && (other.WritesCounterRuns || other.Engine.Catalog.Find(table) is { HasLocalConstraints: true }) && HasCopied(other, stamp);
 
         static bool Has(SimulatedNode node, TableName table, Stamp stamp) => node.Self == stamp.Origin
             || (node.VersionOf(stamp.Origin) >= stamp.Version && node.Engine.Positions.CoveredOf(stamp.Origin).Allows(table)

@@ -165,16 +165,24 @@ internal sealed class ActiveActiveWorkload(SimulatedCluster cluster) : Workload(
         // A node that is set back to before a rewrite writes to the old table until it has caught up.
         return Chance.Next(Setup.Has(Combinations.OlderFiles) ? 4 : 8) switch
         {
-            _ when isStrong => Alone([.. Tables.Select(table => $"ALTER TABLE {table} SET {Local}")]),
+            _ when isStrong => Convert(Local),
             0 => Alone($"ALTER TABLE goods RENAME {sold} TO {name}"),
             1 when added is not null => Sell(node, Ddl($"ALTER TABLE receipt DROP {added}")),
             2 when added is not null => Alone($"CREATE INDEX {name} ON receipt ({added})"),
             < 4 => Sell(node, Ddl($"ALTER TABLE receipt ADD {name} int NOT NULL DEFAULT {SalesOracle.Default}")),
-            4 => Alone([.. Tables.Select(table => $"ALTER TABLE {table} SET (consistency = cluster)")]),
+            4 => Convert("(consistency = cluster)"),
             5 => Sell(node, Ddl("ALTER TABLE receipt ALTER amount TYPE int USING amount + 0")),
             _ => Alone($"ALTER TABLE goods ALTER {sold} TYPE int USING {sold} + 0"),
         };
 
         static SqlTransaction Alone(params string[] texts) => new(SqlMode.ReadCommitted, [.. texts.Select(Ddl)]) { CommitErrors = Errors };
+
+        // A statement that changes nothing takes no lock, so the opposite conversion can commit in between. In this order, the foreign key
+        // between the first table and the last makes the commit fail then.
+        static SqlTransaction Convert(string options)
+        {
+            string[] tables = ["goods", "till", "buyer", "receipt"];
+            return new(SqlMode.ReadCommitted, [.. tables.Select(table => Ddl($"ALTER TABLE {table} SET {options}"))]) { CommitErrors = [.. Errors, "0A000"] };
+        }
     }
 }

@@ -83,26 +83,13 @@ internal sealed class EdgeWorkload : Workload
         return null;
     }
 
-    /// <summary>
-    /// A lost block can bring back a row that the edge had given away. Once the hubs have replaced or deleted it, it looks like a write outside
-    /// the filter, which the edge must keep.
-    /// </summary>
-    private Dictionary<string, string> RowsOf(SimulatedNode edge)
+    private static Dictionary<string, string> RowsOf(SimulatedNode edge)
     {
         var rows = RowText.Scan(edge, Table);
 
         // A crash can lose the patch that gave a draft its store. The ledger checks on the hubs whether that loss is allowed.
         var onHub = RowText.Scan((SimulatedNode)edge.Hubs[0], Table);
         foreach (var (key, _) in rows.Where(row => row.Value == "draft=1" && !onHub.ContainsKey(row.Key)).ToList()) rows.Remove(key);
-        if (!edge.WasRepaired) return rows;
-        foreach (var key in _ledger.Keys)
-        {
-            var row = RowText.Stored(edge, Table, key);
-            var isOwnWrite = row is not null && row.Stamps.Any(stamp => stamp.Origin == edge.Self);
-            var hasNoReceipt = RowText.Stored((SimulatedNode)edge.Hubs[0], Table, key)?.Stamps.Any(stamp => stamp.Origin == edge.Self) != true;
-            if (isOwnWrite && hasNoReceipt && !Matches(RowText.Of(row), _stores[edge][^1])) rows.Remove(ReplicationTrace.Text(key));
-        }
-
         return rows;
     }
 
@@ -120,7 +107,10 @@ internal sealed class EdgeWorkload : Workload
         if (Setup.Has(Feature.EventualUpdates)) byStore = byStore.Add(EventualUpdateWorkload.Table, condition);
         if (Setup.Has(Feature.Sites)) byStore = byStore.Add(SiteWorkload.Receipts, new RowCondition("site", [$"{edge.Index}"]));
         var all = Setup.Has(Feature.FullySharded) ? byStore.Add(FullyShardedWorkload.Table, FullyShardedWorkload.OfEdges) : byStore;
-        edge.Filter = new RowFilter(edge.Self, all, Setup.Has(Feature.GuardedShards) ? all : byStore);
+        var sent = Setup.Has(Feature.GuardedShards) ? all : byStore;
+        edge.Filter = Setup.Has(Feature.WithheldWrites)
+            ? new RowFilter(edge.Self, all.Add(WithheldWriteWorkload.Table, condition), sent.Add(WithheldWriteWorkload.Table, WithheldWriteWorkload.Sent))
+            : new RowFilter(edge.Self, all, sent);
         Cluster.Disconnect(edge, "the filter has changed");
         StoreFilter(edge);
     }
@@ -163,9 +153,11 @@ internal sealed class EdgeWorkload : Workload
         var own = _stores[edge][^1];
         if (_ownKeys.TryGetValue(edge, out var key) && Matches(RowText.Of(RowText.Stored(edge, Table, KeyCodec.FromNumber(key))), own))
         {
-            if (Chance.Next(2) == 0) return Commit(edge, [ClientWrite.Draw(Chance, key, WriteMode.Update)]);
+            // A hub rejects the update if the row's creation is lost.
+            var isInDoubt = _ledger.HasDoubts(KeyCodec.FromNumber(key));
+            if (Chance.Next(2) == 0) return Commit(edge, [ClientWrite.Draw(Chance, key, WriteMode.Update)], isInDoubt);
             _ownKeys.Remove(edge);
-            return Commit(edge, [ClientWrite.Of(key, Chance.Next(3) == 0 ? WriteMode.Put : WriteMode.Update, (Column, Stores))]);
+            return Commit(edge, [ClientWrite.Of(key, Chance.Next(3) == 0 ? WriteMode.Put : WriteMode.Update, (Column, Stores))], isInDoubt);
         }
 
         key = _ownKeys[edge] = _nextOwnKey++;

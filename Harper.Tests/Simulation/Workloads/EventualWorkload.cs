@@ -104,6 +104,7 @@ internal sealed class EventualWorkload : Workload
         if (Setup.Has(Feature.TableFilters) || !node.Replica.ServesAllReads || Nodes.Exists(each => each.OwesAnswers)) return;
         if (ledger.Keys.ToList() is not [_, ..] keys) return;
         var (key, accepted) = (Any(keys), node.Engine.Positions.VisibleVector);
+        if (node.WritesCounterRuns && ledger.MayAwaitSplit(node, key)) return;
         if (ledger.FindDifference(node, key, RowText.Of(RowText.Stored(node, ledger.Table, key)), IsPromised) is { } wrong)
             Assert.Fail($"A read with a session token is stale: {wrong}\n{ReplicationTrace.Text(node)}");
 

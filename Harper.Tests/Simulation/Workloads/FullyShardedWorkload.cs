@@ -93,11 +93,17 @@ internal sealed class FullyShardedWorkload : Workload
                 _ => node.Role == NodeRole.Receiver,
             };
             if (RowText.Of(own) == (isWanted ? text : "") && own is not { IsPassing: true }) continue;
+            if (node.Role == NodeRole.Edge && KeepsLostWrite(node, key, own)) continue;
             return $"A sharded row is wrong on a {node.Role} node\n{node} has ({RowText.Of(own)}), and {replica} ({text}): {_ledger.StoryOf(key)}";
         }
 
         return null;
     }
+
+    /// <summary>A hub can have passed on the last writes of a lost node, which no replica has received.</summary>
+    private bool KeepsLostWrite(SimulatedNode edge, RecordKey key, Row? row) =>
+        row is not null && row.Stamps.Any(stamp => stamp != default && !Nodes.Exists(node => node.Self == stamp.Origin))
+        && _ledger.HasDoubts(key) && _ledger.FindDifference(edge, key, RowText.Of(row)) is null;
 
     private string NextRule()
     {

@@ -22,6 +22,8 @@ internal sealed class PublicationWorkload(SimulatedCluster cluster) : Workload(c
 
     public override void CheckHistory()
     {
+        // The checks of other workloads take time, in which a node may have begun to merge a copy.
+        Cluster.Until("all nodes serve reads", () => Nodes.TrueForAll(node => node.Replica.ServesAllReads));
         foreach (var consumer in _consumers.FindAll(one => Nodes.Contains(one.Node)))
             Assert.True(Read(consumer, int.MaxValue) || !_consumers.Contains(consumer), "A slot never catches up");
     }
@@ -56,8 +58,8 @@ internal sealed class PublicationWorkload(SimulatedCluster cluster) : Workload(c
     {
         var (schema, eventual) = (node.Engine.Catalog.Schema, EventualUpdateWorkload.Table.Value);
         if (!_publishing.IsCompleted || !node.AcceptsWrites || schema.Table(SqlGenerator.Tables[0]) is null) return null;
-        LocalWrite[] writes =
-            [Publication(SimulatedConsumer.Publication, SqlGenerator.Tables), Publication(eventual, schema.Table(eventual) is null ? [] : [eventual])];
+        var canPublish = schema.Table(eventual) is { } table && PublicationDeclaration.CanInclude(table);
+        LocalWrite[] writes = [Publication(SimulatedConsumer.Publication, SqlGenerator.Tables), Publication(eventual, canPublish ? [eventual] : [])];
         Cluster.Calls.Watch(_publishing = Cluster.Get<SimulatedRaft>().CommitAsync(node, [.. writes]));
         return $"publishes on {node}";
     }

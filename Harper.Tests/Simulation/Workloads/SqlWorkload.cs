@@ -1,3 +1,4 @@
+using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
@@ -66,7 +67,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
     public override string? FindDifference()
     {
         _guard.Check();
-        if (_running.Count > 0 || !_creating.IsCompleted) return $"A SQL session never ends\n{string.Join('\n', _running)}";
+        if (_running.Count > 0 || !_creating.IsCompleted) return $"A SQL session never ends\n{string.Join('\n', _running.Concat<object>(ListLocks()))}";
         return Nodes.Find(node => StagesOn(node).Any()) is { } node ? $"Intents or a staging table outlive their SQL transaction\n{node}" : null;
     }
 
@@ -93,6 +94,15 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
     }
 
     public static bool Serves(SimulatedNode node) => node is { Role: NodeRole.Core or NodeRole.Leaf, AcceptsWrites: true };
+
+    private IEnumerable<string> ListLocks()
+    {
+        var ofLeader = (Cluster.Get<SimulatedRaft>().Current?.Locks.List() ?? []).Select(status => Describe("the leader", status));
+        return ofLeader.Concat(_servers.Values.SelectMany(server => server.Tables.LocalLocks.List().Select(status => Describe(server.Node, status))));
+
+        static string Describe(object place, LockStatus status) => $"on {place}: {status.Owner} {(status.Blockers is null ? "holds" : "awaits")} "
+            + $"{status.Mode} on {status.Kind} {status.Table} {status.High} {status.Low}";
+    }
 
     private static IEnumerable<TableName> StagesOn(SimulatedNode node) =>
         from table in node.Engine.Catalog.Hidden.Values

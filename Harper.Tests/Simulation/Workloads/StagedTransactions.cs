@@ -43,7 +43,7 @@ internal sealed class StagedTransactions(SimulatedCluster cluster, SchemaOracle 
         var stages = leader.Engine.Catalog.Hidden.Values.Where(table => HiddenTables.IsStage(table.Name.Value) && IsOwn(table));
         if (stages.MinBy(table => table.Id) is { } stage) cluster.Calls.Watch(_cleaning = CleanUpAsync(term, stage));
 
-        static bool IsOwn(TableDefinition table) => !SqlGenerator.Tables.Contains(table.Declaration?.Name);
+        static bool IsOwn(TableDefinition table) => !SqlGenerator.Tables.Concat(ActiveActiveWorkload.Tables).Contains(table.Declaration?.Name);
     }
 
     private async Task CleanUpAsync(SimulatedTerm term, TableDefinition stage)

@@ -46,6 +46,33 @@ public sealed class MixedConsistencySpecs(Sites sites) : IClassFixture<Sites>
     }
 
     [Fact]
+    public async Task A_conversion_should_not_discard_the_rule_of_set_residency()
+    {
+        await RunAsync(sites.Office, "CREATE TABLE reading (id int PRIMARY KEY) WITH (constraints = cluster)", "INSERT INTO reading VALUES (1)");
+        await sites.Office.CallAsync(new { operation = "set_residency", table = "reading", residency = new { copies = 1 } });
+
+        Assert.Contains("sharded table", await AskAsync(sites.Office, "ALTER TABLE reading SET (consistency = cluster)"));
+        Assert.Contains("sharded table", await AskAsync(sites.Office, "ALTER TABLE reading SET (constraints = local)"));
+
+        await sites.Office.CallAsync(new { operation = "set_residency", table = "reading", replicateTo = 0 });
+        await RunAsync(sites.Office, "ALTER TABLE reading SET (consistency = cluster)");
+        await sites.ExpectAsync("TABLE reading", "1");
+    }
+
+    [Fact]
+    public async Task A_dump_should_not_name_a_residency_that_was_removed()
+    {
+        const string Dumped = "SET search_path = ''; SELECT description FROM pg_description WHERE objoid = 'public.sample'::regclass";
+        await RunAsync(sites.Office, "CREATE TABLE sample (id int PRIMARY KEY) WITH (constraints = cluster)");
+        await sites.Office.CallAsync(new { operation = "set_residency", table = "sample", residency = new { copies = 1 } });
+        Assert.Contains("residency", await AskAsync(sites.Office, Dumped));
+
+        await sites.Office.CallAsync(new { operation = "set_residency", table = "sample", residency = new { } });
+
+        Assert.Contains("harper: WITH (consistency = eventual)", await AskAsync(sites.Office, Dumped));
+    }
+
+    [Fact]
     public async Task A_deadlock_between_local_locks_and_those_of_the_leader_should_end()
     {
         await sites.PrepareAsync("CREATE TABLE account (n int) WITH (consistency = cluster); CREATE TABLE cart (n int)");

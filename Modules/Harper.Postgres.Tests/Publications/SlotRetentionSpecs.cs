@@ -22,7 +22,7 @@ public sealed class SlotRetentionSpecs
         var database = node.Databases.Find(DatabaseName.Data)!;
         var stamp = new Stamp(database.Engine.Positions.Head + 1, AgreedOrigin.Of(Guid.Empty));
         var publication = new PublicationDeclaration(PublicationDeclaration.Prefix + "all") { HasAllTables = true };
-        var slot = new ReplicationSlot("stalled", Guid.Empty, 0) { Node = "one" }.StartingAt(database.Engine.Positions);
+        var slot = new ReplicationSlot("stalled", Guid.Empty, 0) { Node = "one" }.StartingAt(database.Engine.Positions).WithLastEntry(database.Engine);
         var changes = new[] { new SchemaRow(publication.RowKey, publication).ToWrite(), slot.ToWrite() }
             .Select(write => new Change(write.Table, write.Key, ChangeKind.Put, write.Value));
         await database.CommitAsync(new CommitRequest.Remote(new Transaction(stamp, null, [.. changes]), 0, stamp.Origin, FromOriginal: false, null));
