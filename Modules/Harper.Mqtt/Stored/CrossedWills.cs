@@ -96,6 +96,9 @@ internal sealed class CrossedWills(MqttBroker broker)
         using var cursor = feed.OpenCursor(LogPlace.Parse(rows[0].SentWill!.Place), wills.Contains, () => Interlocked.Increment(ref wakes));
         cursor.TakesWhatIsLeft = true;
         filters.ForEach(cursor.Follow);
+
+        // The feed of a sharded table waits for the replicas, so it can lack what the client has retained on this node.
+        var present = source.NeedsStart(wasOpen: false, hasBegun: false) ? feed.StartAt(null) : null;
         for (var waited = TimeSpan.Zero; ; broker.Stopping.ThrowIfCancellationRequested())
         {
             // The client may have gone back to that node, and what it has published there must be known first.
@@ -107,9 +110,10 @@ internal sealed class CrossedWills(MqttBroker broker)
             }
             if (Interlocked.Exchange(ref wakes, 0) > 0 && !cursor.IsUpToDate) continue;
             var hiding = wills.SelectMany(same => same).Where(will => will.Hidden is not null).ToList();
-            if (feed.Returned is not null || (waited > InStepDeadline && !cursor.IsUpToDate))
+            var isUpToDate = cursor.IsUpToDate && present?.IsAfter(cursor.Place) != true;
+            if (feed.Returned is not null || (waited > InStepDeadline && !isUpToDate))
                 throw new MqttFault(MqttReason.ServerBusy, "The changes of its table cannot be read now");
-            if (waited > InStepDeadline || (cursor.IsUpToDate && (hiding.Count == 0 || isInStep))) return hiding;
+            if (waited > InStepDeadline || (isUpToDate && (hiding.Count == 0 || isInStep))) return hiding;
             await Task.Delay(Pause, broker.Stopping).ConfigureAwait(false);
             waited += Pause;
         }
