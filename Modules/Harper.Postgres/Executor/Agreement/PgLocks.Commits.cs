@@ -17,6 +17,9 @@ internal sealed partial class PgLocks
     /// <summary>How often a commit is sent whose answers are lost.</summary>
     private const int MostAttempts = 3;
 
+    /// <summary>How often a commit in doubt is sent again while another transaction has locked a row that its constraints need.</summary>
+    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50);
+
     private long _commits;
 
     /// <summary>Commits writes while the locks are still held.</summary>
@@ -51,7 +54,12 @@ internal sealed partial class PgLocks
                 var sent = time.GetTimestamp();
                 try
                 {
-                    if (refusal is { } last) await RecoverAsync(holder, last, database, writes, cancellation).ConfigureAwait(false);
+                    if (refusal is { } last && !await TryRecoverAsync(holder, last, database, writes, cancellation).ConfigureAwait(false))
+                    {
+                        if (!commit.IsOptimistic || time.GetElapsedTime(began) > parts.Limits.LockWait) throw firstDoubt ?? PgTransaction.Overtaken();
+                        await Task.Delay(BusyPause, time, cancellation).ConfigureAwait(false);
+                    }
+
                     (refusal, sent) = (null, time.GetTimestamp());
                     var request = writes.Locks = holder.HasLost ? throw Lost() : holder.Next(commit);
                     var stamp = holder == OfLeader
@@ -60,10 +68,10 @@ internal sealed partial class PgLocks
                     holder.OnWritten(request, wasRetried: firstDoubt is not null);
                     return stamp;
                 }
-                catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy && commit.IsOptimistic)
+                catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy && commit.IsOptimistic && firstDoubt is null)
                 {
-                    // A commit that may have happened can only be sent again as it is.
-                    commit = firstDoubt is null ? throw new RestartException(RestartReason.LockBusy) : commit with { IsOptimistic = false };
+                    // A commit that may have happened cannot restart, and is sent again as it is.
+                    throw new RestartException(RestartReason.LockBusy);
                 }
                 catch (OperationError error) when (LockRefusals.Of(error) is { } refused)
                 {
@@ -108,8 +116,8 @@ internal sealed partial class PgLocks
         for (var place = 0; place < writes.Count; place++) writes.Replace(place, writes[place] with { KeyOrigin = KeyOrigin.Given });
     }
 
-    /// <summary>Gets the locks for whose lack the leader has refused a commit, or throws.</summary>
-    private async Task RecoverAsync(LockHolder holder, LockRefusal refusal, IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
+    /// <summary>Gets the locks for whose lack the leader has refused a commit. False: the session had all locks of the written rows already.</summary>
+    private async Task<bool> TryRecoverAsync(LockHolder holder, LockRefusal refusal, IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
     {
         if (refusal != LockRefusal.Busy)
         {
@@ -118,14 +126,14 @@ internal sealed partial class PgLocks
 
             // A table's consistency has changed, so the commit now reaches the other lock table, which would refuse these locks forever.
             if (_node.Concerns(database, writes) == (holder == OfLeader)) throw PgTransaction.Overtaken();
-            return;
+            return true;
         }
 
         holder.EndTurn();
         try
         {
             var needed = WantedLock.ToCommit(database.Name, writes.ToRequest(null).Writes);
-            if (!await TakeAsync(holder, database.Name, needed, cancellation).ConfigureAwait(false)) throw PgTransaction.Overtaken();
+            return await TakeAsync(holder, database.Name, needed, cancellation).ConfigureAwait(false);
         }
         finally
         {
