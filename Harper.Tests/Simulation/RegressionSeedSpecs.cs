@@ -8,6 +8,31 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // An insert whose first answer was lost passes the lock on its parent.
+    [InlineData("277304083:Ddl,SmallThresholds,Trim,Verify,Partitions,NodeLoss,CounterRuns,Sql,RaftLogs,Swarm")]
+    // A copy resumes at a source that still defers some of its rows.
+    [InlineData("277312858:Eventual,Ddl,LargeTransactions,ColdStart,Trim,Join,Partitions,ClockJumps,DiskRollback,NodeLoss,RaftLogs,Swarm")]
+    // A slot misses a copied row that was deferred.
+    [InlineData("277312952:Snapshots,DeferredSync,SmallThresholds,Crashes,ClockJumps,DiskRollback,CounterRuns,Sql,EventualUpdates,Publications")]
+    // A node that was down keeps the old copy of a row that has moved to other replicas.
+    [InlineData("277304325:Eventual,FullySharded,ShardByValue,HotCounter,OldRelease,Snapshots,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,Swarm")]
+    // The simulator leaves the filter of a link closed that no step has used.
+    [InlineData("277303769:Eventual,ColdStart,SmallThresholds,Trim,Resync,Verify,Join,TableFilters,Partitions,Crashes,NodeLoss,Swarm")]
+    // A receive-only node takes a write that an edge has sent late for a deleted one.
+    [InlineData("277306733:Eventual,Edges,Receivers,DeferredSync,Purge,Resync,FilterChanges,Partitions,Stalls,WithheldWrites,Swarm")]
+    // An edge serves reads after a new filter has interrupted a copy that removed rows.
+    [InlineData("277305819:Ddl,Edges,DeferredSync,Verify,Join,FilterChanges,Partitions,WithheldWrites,Swarm")]
+    // A drain waits for the confirmation of a write that is trimmed from the log.
+    [InlineData("277304127:Eventual,Trim,Purge,Join,Drain,Partitions,Crashes,ClockJumps,ReadErrors,DiskRollback,CounterRuns,Swarm")]
+    // A hub removes a row from an edge before the copy of that edge has read it.
+    [InlineData("277313409:Ddl,Edges,ColdStart,SmallThresholds,Join,FilterChanges,ClockJumps,CounterRuns,WithheldWrites,RaftLogs,Swarm")]
+    // The simulator crashes a node that has just left.
+    [InlineData("277314725:Eventual,Leaves,DeferredSync,SmallThresholds,Trim,Drain,Restore,Partitions,Crashes,ClockJumps,ReadErrors,Swarm")]
+    // A snapshot replaces the rows that its receiver has kept from a dropped table.
+    [InlineData("277307732:Ddl,LargeTransactions,EventualDdl,Snapshots,DeferredSync,Trim,Purge,Partitions,FullDisk,RaftLogs,Swarm")]
+    // A new node that is cut off while two replicas drain reports a possible loss.
+    [InlineData("105013773:FullySharded,SingleReplica,GeoPinned,OldRelease,DeferredSync,SmallThresholds,Trim,Purge,Verify,Join,Drain,Partitions,Stalls,"
+        + "Crashes,FullDisk,Swarm")]
     // A copy of a fully sharded table to an edge never ends beside SQL tables.
     [InlineData("40:Eventual,Ddl,ListAppend,FullySharded,ShardByValue,HotCounter,Leaves,Edges,"
         + "SmallThresholds,Trim,Purge,Resync,Verify,Join,Drain,FilterChanges,FullDisk")]

@@ -80,8 +80,7 @@ internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, Strea
         CopyChunkRead chunk;
         using (var view = source.Database.OpenView())
         {
-            // A copy that goes on where it was cut has sent already what goes before the rows.
-            if ((_place == CopyPlace.Beginning || _place!.IsAfterSnapshot) && dialect.ReadBeforeRows(view, plan)) return _output.Batch();
+            if (dialect.ReadBeforeRows(view, plan)) return _output.Batch();
             (chunk, _fetched) = (_fetched ?? (NeedsWholeRows ? Fetch() : ChunkOf(view)), null);
         }
 
@@ -113,6 +112,7 @@ internal sealed class CopyReader(SubscriptionSource source, CopyPlan plan, Strea
 
     private SubscriptionBatch End()
     {
+        if (dialect.ReadAfterRows(plan)) return _output.Batch();
         dialect.EndCopy(plan);
         _next = Next.Nothing;
         return _output.Batch() with { CopyEnds = true };

@@ -318,6 +318,9 @@ public abstract record CommitRequest
         public Routing.TableRouting? Under { get; init; }
 
         public ImmutableDictionary<NodeName, double> Delivered { get; init; } = [];
+
+        /// <summary>The rows of these versions stay, even if their replicas have them.</summary>
+        public (double After, double UpTo) Kept { get; init; }
     }
 
     /// <summary>Unites rows of a routed table with those here, if this node holds them under that layout, and puts them on the disk (rule 42).</summary>

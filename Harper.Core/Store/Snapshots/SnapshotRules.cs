@@ -29,6 +29,7 @@ internal static class SnapshotRules
     {
         if (!positions.Floor.IsEmpty || !positions.Seen.IsEmpty || positions.SeededAt is not null || positions.Copy?.Table is not null)
             return "the database has rows that are not in its log";
+        if (catalog.Tables.Values.Any(table => DisplacedTables.SavedFrom(table) is not null)) return "the database keeps rows of a dropped table";
 
         // The source's vector also covers its own writes that it has lost, of which this node could have the last copy.
         if (positions.Through.Keys.Any(origin => origin != self && !AgreedOrigin.Is(origin))) return "the database has writes of other nodes";

@@ -129,7 +129,8 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
         if (Positions.Copy is not { } copy) return false;
         foreach (var (origin, covered) in Positions.Covers)
         {
-            if (AgreedOrigin.Is(origin) && !covered.Includes(copy.Filter)) return true;
+            // A change of the row filter narrows the copy, which may already have removed rows as of a later commit.
+            if (AgreedOrigin.Is(origin) && (Positions.ReceivesFilteredRows || !covered.Includes(copy.Filter))) return true;
         }
 
         return false;

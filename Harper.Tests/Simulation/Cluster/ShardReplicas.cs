@@ -77,7 +77,16 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     public bool HandOver(SimulatedNode node)
     {
         Drained.Add(node.Self);
-        return HolderOf(node)?.Table is { Status.Waiting: 0 } table && RoutingSteps.HasHandedOver(table.Routed.Steering.Look().Situation);
+        if (HolderOf(node)?.Table is not { Status.Waiting: 0 } table) return false;
+        var now = table.Routed.Steering.Look().Situation;
+        if (!RoutingSteps.HasHandedOver(now)) return false;
+
+        // A node that misses the drains of all replicas of a row cannot tell them from forced removals, and is documented to raise the alarm.
+        var absent = now.Peers.Where(peer => now.ReportOfPresent(peer) is null).Select(peer => peer.Name).ToList();
+        MayReportLoss |= Nodes.Where(other => absent.Contains(other.Self))
+            .SelectMany(other => HolderOf(other)?.Table.Routed.Routing?.Relied ?? [])
+            .Any(layout => !layout.IsCoveredBy(replica => !Drained.Contains(replica.Name)));
+        return true;
     }
 
     public override void Joining(SimulatedMember member)

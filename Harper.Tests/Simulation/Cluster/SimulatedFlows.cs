@@ -36,6 +36,7 @@ internal sealed class SimulatedFlows(SimulatedCluster cluster, IReadOnlyList<Tab
 
     public void OpenAll()
     {
+        foreach (var (receiver, sender) in cluster.Links) Of(receiver, sender);
         foreach (var flow in _flows.Values) flow.Wanted = TableFilter.All;
     }
 

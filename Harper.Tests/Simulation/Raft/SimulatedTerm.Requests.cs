@@ -29,9 +29,16 @@ internal sealed partial class SimulatedTerm
         var grant = request.Step != LockStep.Read ? await Locks.AskAsync(request)
             : request.Wanted.IsEmpty || Locks.AreFree(request.Wanted.AsSpan()) ? new LockGrant(ReadIndex.None)
             : LockGrant.Refused(LockRefusal.Busy);
+        if (cluster.Trace is not null) cluster.Note(Describe(request, grant));
         if (grant.Refusal is not null || request.Step is LockStep.Keep or LockStep.Reclaim) return grant;
         var index = new ReadIndex((await ReadIndexAsync()).Last, []);
         return grant with { Index = request.ReadsOnlyLockedRows ? index.OfRows(request.Wanted, leader.Engine) : index };
+    }
+
+    private static string Describe(LockRequest request, LockGrant grant)
+    {
+        var locks = string.Join(", ", request.Wanted.Select(one => $"{one.Mode} {one.Name.Kind} {one.Name.Table} {TracedState.Text(one.Key)}"));
+        return $"session {TracedState.Text(request.Session)} at depth {request.Depth}: {request.Step} {locks} -> {grant.Refusal?.ToString() ?? "granted"}";
     }
 
     private static async Task<Verdict> OrRedirectAsync(Task<Verdict> deciding)

@@ -82,13 +82,14 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
                 && node.Engine.Catalog.Find(table) is { Residency: null });
     }
 
-    private string Crash()
+    private string? Crash()
     {
         var member = Any(Cluster.All);
         var surviving = Chance.NextDouble();
 
         // The wait for a deferred sync is short, so the crash looks for one.
         if (Setup.Has(Feature.DeferredSync) && Cluster.MoveUntil(() => Nodes.Exists(OwesSync), events: 5)) member = Nodes.Find(OwesSync)!;
+        if (!Cluster.All.Contains(member)) return null;
         if (member is not SimulatedNode { Unsynced: > 0 and var unsynced } node)
         {
             Cluster.Restart(member);

@@ -16,6 +16,12 @@ internal sealed class Deliveries(RoutedTable routed)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeName, double> _reached = [];
+
+    /// <summary>For each peer, the position up to which the rebalancer has checked this node's rows with it.</summary>
+    private readonly Dictionary<NodeName, double> _placed = [];
+
+    /// <summary>The last version that some peer has got from the rebalancer instead of a stream.</summary>
+    private double _handedTo;
     private (ulong Layout, double Since) _under;
     private volatile Sweep? _swept;
 
@@ -63,7 +69,12 @@ internal sealed class Deliveries(RoutedTable routed)
     public void Placed(NodeName peer, ulong layoutId, double position)
     {
         if (routed.Routing is not { } routing || routing.Layout.Id != layoutId) return;
-        lock (_lock) _reached[peer] = Math.Max(Reached(peer, routing), position);
+        lock (_lock)
+        {
+            var streamed = To(peer, routing);
+            (_reached[peer], _placed[peer]) = (Math.Max(Reached(peer, routing), position), position);
+            if (To(peer, routing) is var handed && handed > streamed) _handedTo = Math.Max(_handedTo, handed);
+        }
     }
 
     /// <summary>The other nodes have brought all that they have of these origins up to these versions. One call at a time.</summary>
@@ -98,8 +109,19 @@ internal sealed class Deliveries(RoutedTable routed)
             if (version > from && OwedTo(peer) > from) (after, upTo) = (Math.Min(after, from), Math.Max(upTo, version));
         }
 
-        var request = new CommitRequest.SweepPassing(routed.Table.Name, after, upTo) { Under = routing, Delivered = delivered };
+        var request = new CommitRequest.SweepPassing(routed.Table.Name, after, upTo) { Under = routing, Delivered = delivered, Kept = Unchecked(routing) };
         if (after >= upTo || await SweepAsync(request).ConfigureAwait(false)) _swept = next;
+    }
+
+    /// <summary>
+    /// The versions whose rows may have an older copy on a node that is down (rule 44). A replica looks for such copies only if it got the change from a
+    /// stream, so this node keeps the rows until it has looked itself.
+    /// </summary>
+    private (double After, double UpTo) Unchecked(TableRouting routing)
+    {
+        if (!routing.Layout.IsScattered) return default;
+        var peers = routing.Layout.Nodes.Where(node => node.Name != routed.Self);
+        lock (_lock) return (peers.Select(peer => _placed.GetValueOrDefault(peer.Name)).DefaultIfEmpty().Min(), _handedTo);
     }
 
     private ImmutableDictionary<NodeName, double> ToAll(TableRouting routing) =>
@@ -122,7 +144,13 @@ internal sealed class Deliveries(RoutedTable routed)
 
     private double Reached(NodeName peer, TableRouting routing)
     {
-        if (_under != (routing.Layout.Id, routing.Since)) _reached.Clear();
+        if (_under != (routing.Layout.Id, routing.Since))
+        {
+            _reached.Clear();
+            _placed.Clear();
+            _handedTo = 0;
+        }
+
         _under = (routing.Layout.Id, routing.Since);
         return Math.Max(_reached.GetValueOrDefault(peer), routing.Since);
     }

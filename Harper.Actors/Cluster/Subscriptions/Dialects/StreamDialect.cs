@@ -62,6 +62,9 @@ internal abstract class StreamDialect(SubscriptionSource source, SubscriptionWor
     /// <summary>Writes a part of what goes before the first row. True: more of it must be read before the rows.</summary>
     public virtual bool ReadBeforeRows(IReadView view, CopyPlan plan) => false;
 
+    /// <summary>Adds a part of what follows the last row of a copy. False: nothing was left.</summary>
+    public virtual bool ReadAfterRows(CopyPlan plan) => false;
+
     public abstract CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan);
 
     /// <summary>Called after the last rows. True: the end of the copy is left to the next read.</summary>

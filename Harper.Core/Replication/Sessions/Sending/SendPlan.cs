@@ -17,7 +17,7 @@ public sealed record SendPlan(
     double After, ImmutableDictionary<NodeName, double> Starts, bool ByVersion, bool OnlyStarts, ImmutableHashSet<NodeName> Excluded,
     ImmutableDictionary<NodeName, double> Ends, TableFilter Filter)
 {
-    /// <summary>A copy to this node moved its clock to here without an entry. The stream states that position.</summary>
+    /// <summary>The stream states this position even if the log has no entry there, because of a trim or a copy to this node.</summary>
     public double Reaches { get; init; }
 
     /// <inheritdoc cref="SentMessages.HeardTo"/>

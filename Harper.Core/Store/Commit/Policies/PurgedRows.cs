@@ -25,7 +25,10 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
             if (copy.IsResync && !isStale) return null;
 
             // A new member may have its rows from a node that has not noticed its rollback yet.
-            var isNewMember = copy.Purges is not null && !group.Positions.Confirmed.ContainsKey(source);
+            // No peer confirms anything to a receive-only node, so there a source is established once it has purged with this node's confirmation.
+            var isEstablished = group.Positions.Confirmed.ContainsKey(source)
+                || (group.Positions.Confirmed.IsEmpty && copy.Purges is { IsAcknowledged: true, PurgedTo.IsEmpty: false });
+            var isNewMember = copy.Purges is not null && !isEstablished;
 
             // If this node has inherited its purges, it has no acknowledgement that would prove the source's rollback.
             var isBehind = copy.Purges is not null && PurgeState.LacksPurged(group.Positions, copy.Vector);

@@ -234,7 +234,11 @@ internal static class QuarantineResolution
             group.Quarantine.Set(new Keys.RecordKey(cursor.Key.ToArray()), value.Written.ToArray());
         }
 
-        RowJournal.Note(group, new CommitRequest.ReleaseQuarantine());
+        var request = new CommitRequest.ReleaseQuarantine();
+        RowJournal.Note(group, request);
+
+        // The rows of a copy are merged without a log entry, also when they were deferred.
+        if (stored.Copied) DecodingGaps.Note(group, request);
         group.Keep();
     }
 

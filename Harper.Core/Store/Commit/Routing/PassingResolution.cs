@@ -29,6 +29,7 @@ internal static class PassingResolution
             if (version > last) lackingCount = Lacking(layout, delivered, version, group.State.Self, lacking);
             (last, seen) = (version, seen + 1);
             var isOld = version <= routing.Since;
+            if (!isOld && version > request.Kept.After && version <= request.Kept.UpTo) continue;
             if (!isOld && !layout.IsScattered && lackingCount > 0 && layout.HoldersOf(key).AsSpan().ContainsAny(lacking.AsSpan(0, lackingCount))) continue;
             var row = group.Find(table, key);
             if (row.Current is not { } current || PassingIndex.VersionOf(current) != version) continue;

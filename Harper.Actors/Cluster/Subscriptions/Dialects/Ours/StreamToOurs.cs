@@ -35,6 +35,9 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     /// <summary>After which position an edge looks for rows that it has given away; null: it need not, or has done so.</summary>
     private double? _givenAfter = GivenAfter(work);
 
+    /// <summary>Replaced whenever rows change without the log, as when a hub removes one from this edge. Null once the rows of the copy are read.</summary>
+    private ImmutableDictionary<TableName, long>? _unlogged = source.Database.Engine.Counts.Unlogged;
+
     /// <summary>The last table of which the copy has sent a row, perhaps before it was interrupted.</summary>
     private TableName? _tableWithRows = work.Copy?.Start.Table;
 
@@ -65,10 +68,14 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     /// <summary>The transactions that were set aside here go first, with the contents of their blobs (rule 24).</summary>
     public override bool ReadBeforeRows(IReadView view, CopyPlan plan)
     {
-        if (_givenAfter is { } position) return ReadGivenAway(view, plan, position);
+        var isResumed = plan.Start != CopyPlace.Beginning && !plan.Start.IsAfterSnapshot;
+        if (!isResumed && _givenAfter is { } position) return ReadGivenAway(view, plan, position);
         if (_held is not { } after || !_changes.CarriesHeld) return false;
         var stretch = view.ReadHeld(after, Source.Settings.CopyChunkBytes);
         _held = stretch.Next;
+
+        // The copy may have begun at another source, which had applied the changes that this node still defers.
+        if (isResumed) stretch = stretch with { Transactions = stretch.Transactions.RemoveAll(held => held.Entry.ReleaseAt is null) };
         var copied = RoutedShare.Copied(plan.Filter, view.Catalog);
 
         // An edge gets the rows of a routed table from its replicas, and must lose its refused writes to those too.
@@ -90,6 +97,18 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         if (_held is null) return false;
         _changes.Flush(Output.Messages);
         return true;
+    }
+
+    /// <summary>A hub may remove a row from this edge before the copy has read it. The edge's writes to that row are then only in the log.</summary>
+    public override bool ReadAfterRows(CopyPlan plan)
+    {
+        if (_unlogged is not null && _unlogged != _database.Engine.Counts.Unlogged) _givenAfter = GivenAfter(Work);
+        _unlogged = null;
+
+        // A resumed copy has not looked for such writes yet.
+        if (_givenAfter is not { } position) return false;
+        using var view = _database.OpenView();
+        return ReadGivenAway(view, plan, position);
     }
 
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan)

@@ -123,7 +123,9 @@ internal sealed class SendingToOurs : SendingDialect
             return whole with { IsForDecided = positions.Floor.Any(at => Agreement.AgreedOrigin.Is(at.Key) && starts.GetValueOrDefault(at.Key) < at.Value) };
         }
 
-        return new SendAnswer.Stream(GoingOn(plan with { RowsAfter = confirmed }));
+        // A peer that has this node's trimmed writes must still confirm them, or a drain would never end.
+        var ownFloor = context.Rows is null ? Math.Min(positions.Floor.GetValueOrDefault(self), positions.Head) : 0;
+        return new SendAnswer.Stream(GoingOn(plan with { RowsAfter = confirmed, Reaches = ownFloor }));
 
         SendPlan GoingOn(SendPlan asked) =>
             RelayedMessages.Including(asked with { After = ScanStart(asked, positions, confirmed) }, request.Entries[0].MessagesTo, positions);
