@@ -379,7 +379,7 @@ public sealed class EdgeLocalWriteSpecs
         if (hasLeft) Remove(byCopy: false, sendsAll);
 
         using var view = _edge.OpenView(Now + 100);
-        var given = new FilteredCopy(sendsAll, Edge, givesAway: true).GivenAway(view, _edge.ReadLog(0, int.MaxValue), TableFilter.All);
+        var given = new FilteredCopy(sendsAll, Edge).GivenAway(view, _edge.ReadLog(0, int.MaxValue), TableFilter.All);
 
         Stamp[] expected = hasLeft ? [written] : [];
         Assert.Equal(expected, given.Select(each => each.Stamp));

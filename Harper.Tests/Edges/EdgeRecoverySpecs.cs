@@ -671,7 +671,7 @@ public sealed class EdgeRecoverySpecs
         Take(edge, Hub, new(Now - 20, Other), Put(1, store: 1));
 
         using var view = hub.OpenView(Now);
-        var start = new FilteredCopy(Filter, Hub, givesAway: false).Refused(view, view.ReadHeld(default, int.MaxValue), TableFilter.All).ToList();
+        var start = new FilteredCopy(Filter, Hub).Refused(view, view.ReadHeld(default, int.MaxValue), TableFilter.All).ToList();
         Assert.NotEmpty(start);
         var changes = start.Select(each => new FilteredChange(new CopiedChange(each.Item1.Change, each.Item2), each.Item1.IsStub));
         edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [.. changes], null)], Now);

@@ -8,6 +8,25 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // Only an edge has a write after its origin and the hub were restored.
+    [InlineData("711368044:Edges,Trim,Purge,Join,Restore,FilterChanges,Partitions,Crashes,Corruption,Sql,Swarm")]
+    // An edge keeps a row whose newest change its repaired hub had ahead of its vector.
+    [InlineData("711361149:Leaves,Edges,Snapshots,AsyncDurability,SmallThresholds,Trim,Purge,Join,Restore,Partitions,Crashes,FullDisk,Corruption,"
+        + "DiskRollback,Swarm")]
+    // A drain, a trim and a lock whose documented outcomes the simulator did not allow.
+    [InlineData("711365774:Edges,Snapshots,AsyncDurability,DeferredSync,SmallThresholds,Trim,Purge,Join,Drain,Restore,Partitions,Stalls,Crashes,FullDisk,"
+        + "ReadErrors,Corruption,DiskRollback,CounterRuns,Swarm")]
+    [InlineData("711368233:EventualDdl,ShardedDdl,DeferredSync,SmallThresholds,Trim,Purge,Resync,Verify,Join,Partitions,Crashes,ClockJumps,CounterRuns,"
+        + "Swarm")]
+    [InlineData("711369214:Leaves,Edges,SmallThresholds,Trim,Purge,Resync,Verify,Join,Partitions,Stalls,Crashes,ClockJumps,FullDisk,ReadErrors,"
+        + "WithheldWrites,Sql,ActiveActive,Swarm")]
+    // An edge removes a row with withheld writes after a copy of some tables has left it out.
+    [InlineData("711364627:Edges,Snapshots,SmallThresholds,FilterChanges,WithheldWrites,Swarm")]
+    // An edge keeps a deleted row after a copy from a hub that was being repaired.
+    [InlineData("711363603:Edges,Snapshots,AsyncDurability,SmallThresholds,Trim,Purge,Verify,Join,Restore,Crashes,ClockJumps,ReadErrors,Corruption,"
+        + "DiskRollback,Swarm")]
+    // A copy from an edge resumes at a hub, and passes over the edge's row.
+    [InlineData("711364279:Edges,Snapshots,Trim,Purge,Join,Partitions,Stalls,Crashes,ClockJumps,Swarm")]
     // An insert whose first answer was lost passes the lock on its parent.
     [InlineData("277304083:Ddl,SmallThresholds,Trim,Verify,Partitions,NodeLoss,CounterRuns,Sql,RaftLogs,Swarm")]
     // A copy resumes at a source that still defers some of its rows.

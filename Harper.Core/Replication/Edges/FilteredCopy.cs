@@ -12,8 +12,7 @@ using Harper.Core.Transactions;
 namespace Harper.Core.Edges;
 
 /// <summary>Leaves the rows out of one copy that are not the edge's, and says which keys each chunk stands for (rule 50).</summary>
-/// <param name="givesAway">An edge also gives the rows that it has given away, because no stream will bring their changes.</param>
-internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAway)
+internal sealed class FilteredCopy(RowFilter filter, NodeName self)
 {
     private readonly bool _toEdge = filter.Edge != self;
     private (TableName Table, RecordKey? Key)? _last;
@@ -113,9 +112,10 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
     }
 
     /// <summary>The last change that the edge gives of a row which is no longer its own; null: the copy brings nothing of the row.</summary>
+    /// <remarks>A copy of some tables sends these changes too, because the edge may remove the row as soon as the hub has confirmed that copy.</remarks>
     private Stamp? GivenTo(IReadView view, TableDefinition table, RecordKey key, Row? row)
     {
-        if (!givesAway || row is not { HasValues: true }) return null;
+        if (_toEdge || row is not { HasValues: true }) return null;
         var given = new Stamp(GivenMarks.Of(view, table, key), self);
         if (given.Version == 0) return null;
 

@@ -44,11 +44,17 @@ internal sealed class SalesOracle
 
         // A node that was set back has not seen its own earlier writes.
         if (_hasLostData) return;
-        foreach (var (site, count) in receipts.CountBy(row => row[3]))
+        var sitesInDoubt = _sales.Values.Where(sale => IsMigrationInDoubt(sale.Transaction)).Select(sale => sale.Site).ToHashSet();
+        foreach (var (site, count) in receipts.CountBy(row => row[3]).Where(each => !sitesInDoubt.Contains(each.Key)))
             if (!tills.Exists(row => row[0] == site && row[1] == count)) Fail("An update under a local lock is lost", site);
         var duplicates = buyers.GroupBy(row => (row[1], row[2])).Where(same => same.Count() > 1);
         foreach (var twins in duplicates) Fail("One node has accepted a duplicate", twins.First()[0]);
 
         void Fail(string rule, int key) => Assert.Fail($"{rule}\n{key} on {node}");
     }
+
+    /// <summary>Its locks end before its node learns the outcome, or a partition would stop the writes there.</summary>
+    private static bool IsMigrationInDoubt(SqlTransaction transaction) =>
+        transaction.Outcome == TransactionOutcome.Unknown
+        && transaction.Plan.Exists(statement => statement.Text.StartsWith("ALTER", StringComparison.Ordinal));
 }

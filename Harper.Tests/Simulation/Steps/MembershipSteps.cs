@@ -103,12 +103,18 @@ internal sealed class MembershipSteps(SimulatedCluster cluster) : Workload(clust
     {
         if (Nodes.Find(each => each is { IsDraining: true, HasCommits: false }) is not { } node) return;
         var peers = Cluster.Cores.Where(peer => peer != node).Select(peer => new LogReceiver(
-            peer.Self, TableFilter.All, Cluster.Between(peer, node) is not null,
-            node.Engine.Positions.Confirmed.GetValueOrDefault(peer.Self) >= node.VersionOf(node.Self)));
+            peer.Self, TableFilter.All, Cluster.Between(peer, node) is not null, ConfirmedBy(peer, node) >= node.VersionOf(node.Self)));
         if (LogHandOver.Awaited(node.Name, node.Engine.Catalog.Tables.Keys, [.. peers]) is not null) return;
         if (Cluster.Find<ShardReplicas>()?.HandOver(node) == false) return;
         Cluster.Reach(Branch.NodeDrained);
         Cluster.Remove(node);
+    }
+
+    /// <summary>As in <c>OwedLog</c>, a confirmation counts even if a full disk has kept it from being stored.</summary>
+    private double ConfirmedBy(SimulatedNode peer, SimulatedNode node)
+    {
+        var received = (Cluster.Between(peer, node)?.Sending as OurSendingEnd)?.State?.Confirmations.Stored ?? 0;
+        return Math.Max(received, node.Engine.Positions.Confirmed.GetValueOrDefault(peer.Self));
     }
 
     /// <summary>Stands for <c>ExhaustedSources</c>.</summary>

@@ -1,4 +1,5 @@
 using Harper.Actors.Operations.Verification;
+using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
@@ -112,7 +113,11 @@ internal sealed class OperatorSteps(SimulatedCluster cluster) : Workload(cluster
         // Writes to a table of which the node has not heard yet are not trimmed within days.
         if (Setup.Has(Feature.RecreatedTables) && node.Engine.Catalog.Find(RecreationWorkload.Table) is null) return null;
         var keptMs = Any([0, 0, 100, 3000]);
-        node.Trim(node.Engine.Positions.Head - keptMs);
+        var upTo = node.Engine.Positions.Head - keptMs;
+
+        // Nor is a write from a fast clock, which a table that is created within the next minutes takes from the log.
+        if (Setup.Features.HasFlag(Feature.EventualDdl | Feature.ClockJumps)) upTo = Math.Min(upTo, AgreedOrigin.LatestIn(node.Engine.Positions.Through));
+        node.Trim(upTo);
         return $"{node} trims its log to the last {keptMs} ms";
     }
 

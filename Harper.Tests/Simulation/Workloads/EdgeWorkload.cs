@@ -4,6 +4,7 @@ using Harper.Core.Commit;
 using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Records;
 using Harper.Core.Transactions;
 using Harper.Core.Verification;
 
@@ -25,6 +26,9 @@ internal sealed class EdgeWorkload : Workload
 
     /// <summary>For each edge, the key of a row that only it writes.</summary>
     private readonly Dictionary<SimulatedNode, int> _ownKeys = [];
+
+    /// <summary>The rows in which an edge may have the last copy of a write, because its origin and a hub have both lost their files.</summary>
+    private readonly HashSet<(SimulatedNode Edge, string Key)> _lastCopies = [];
 
     /// <summary>With few keys and stores, one row enters and leaves a filter many times.</summary>
     private readonly int _sharedKeys, _secretKeys, _storesInUse;
@@ -63,6 +67,23 @@ internal sealed class EdgeWorkload : Workload
         if (node.Role == NodeRole.Edge) StoreFilter(node);
     }
 
+    public override void MayHaveLost(Func<TableName, Stamp, bool> isAtRisk)
+    {
+        base.MayHaveLost(isAtRisk);
+        foreach (var edge in Edges.Where(edge => edge.Hubs.Any(hub => Cluster.FileLosses.Contains(hub.Self))))
+        {
+            using var view = edge.OpenView();
+            if (view.Catalog.Find(Table) is not { } table) continue;
+            var thirdNodes = Cluster.FileLosses.Except(edge.Hubs.Append(edge).Select(node => node.Self)).ToList();
+            using var rows = view.ScanRows(table);
+            while (rows.MoveNext())
+            {
+                if (rows.Row.Stamps.Any(stamp => thirdNodes.Contains(stamp.Origin) && isAtRisk(Table, stamp)))
+                    _lastCopies.Add((edge, ReplicationTrace.Text(rows.Key)));
+            }
+        }
+    }
+
     public override string? FindDifference()
     {
         var whole = Nodes.Except(Edges).ToList();
@@ -70,8 +91,9 @@ internal sealed class EdgeWorkload : Workload
         var rows = RowText.Scan(whole[0], Table);
         foreach (var edge in Edges)
         {
-            var wanted = rows.Where(row => Matches(row.Value, _stores[edge][^1])).ToDictionary();
-            if (RowText.Difference(RowsOf(edge), wanted) is { } difference)
+            var wanted = rows.Where(row => Matches(row.Value, _stores[edge][^1]) && !_lastCopies.Contains((edge, row.Key))).ToDictionary();
+            var found = RowsOf(edge).Where(row => !_lastCopies.Contains((edge, row.Key))).ToDictionary();
+            if (RowText.Difference(found, wanted) is { } difference)
                 return $"An edge does not have exactly its rows\n{edge} with stores {string.Join(',', _stores[edge][^1])} {difference}";
             var positions = edge.Engine.Positions;
             if (positions.Through.Keys.Any(origin => origin != edge.Self && positions.CoveredOf(origin).Allows(Table)))

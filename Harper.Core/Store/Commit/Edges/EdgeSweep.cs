@@ -37,7 +37,8 @@ internal static class EdgeSweep
 
             if (!isKnown)
             {
-                if (current.Stamps.Any(sweep.IsDeferred)) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
+                if (current.Stamps.Any(sweep.IsDeferred) || IsAheadOfVector(group, sweep, row))
+                    group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
                 continue;
             }
 
@@ -61,6 +62,14 @@ internal static class EdgeSweep
 
         return removed;
     }
+
+    /// <summary>
+    /// Whether the hub had a change of the row ahead of its vector, from a copy. It does not name the row again when its vector catches up. With several hubs
+    /// such a change usually comes from a faster one, so only a receipt counts there.
+    /// </summary>
+    private static bool IsAheadOfVector(CommitGroup group, RowSweep sweep, PendingRow row) =>
+        (group.Positions.RowFilters.Count == 1 || sweep.Receipts.ContainsKey(row.Key))
+        && row.Current!.Stamps.Any(stamp => stamp.Origin != group.State.Self && stamp.Version > sweep.Vector.GetValueOrDefault(stamp.Origin));
 
     /// <summary>The hub's vector passes over such a write, so the hub lacks it until it has confirmed this edge's copy after the recovery.</summary>
     private static bool HasWriteBelowLostOnes(CommitGroup group, CommitRequest.FilteredRows request, Row row, double receipt)

@@ -43,6 +43,9 @@ internal static class HubFollowing
             group.Positions = With(group.Positions, hub, group.Positions.Hubs.GetValueOrDefault(hub) with { CheckedLossUpTo = loss });
         }
 
+        // A hub that lacks rows removes none, and its stream begins after the deletes that the copy has passed over.
+        if (!request.Cursor.ShowsDeletes) group.Positions = SetNeedsCopy(group.Positions, request.Cursor.Source, true);
+
         // For position 0, which means unknown, the hub would trust its stored acknowledgement. Position 1 is before everything.
         if (request.Cursor.StartPosition == 0) OnApplied(group, new HubPosition(request.Cursor.Source, 1));
         foreach (var (origin, version) in request.Cursor.Vector.Concat(request.Rest?.Vector ?? []))

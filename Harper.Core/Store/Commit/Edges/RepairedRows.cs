@@ -73,6 +73,8 @@ internal static class RepairedRows
         var newest = changes.Select(each => each.Stamp).Where(IsDoubtful).DefaultIfEmpty().Max();
         if (newest == default || EdgeResolution.IsOfSpreadTable(group, changes[0].Change)) return false;
 
+        // The hub had the later changes too, so no stream would remove what is left of the row.
+        if (isKnown) newest = current.Latest;
         Row? kept = null;
         foreach (var (change, stamp) in changes)
         {

@@ -52,8 +52,9 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         var mayTakeLess = copy && !wish.IsResync;
         var resumed = mayTakeLess ? OurRequests.ResumableFrom(positions.Copy, context.Peer, theirs.Incarnation, context.Filter) : null;
 
-        // Each hub must have given an edge all its rows itself (rule 49).
-        if (context.Rows is not null && resumed?.Source != context.Peer) resumed = null;
+        // Each hub must have given an edge all its rows itself (rule 49). A copy from an edge is complete only with what follows its last row.
+        var isFiltered = context.Rows is not null || (resumed is not null && positions.RowFilters.ContainsKey(resumed.Source));
+        if (isFiltered && resumed?.Source != context.Peer) resumed = null;
         if (context.IsFromHub && resumed is not null && AgreedGuard.HasOvertaken(positions, resumed.Vector)) resumed = null;
 
         // A complete source must also send the part that an incomplete one has sent.
