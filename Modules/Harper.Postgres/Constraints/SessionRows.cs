@@ -1,10 +1,13 @@
 using System.Collections.Immutable;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
+using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
@@ -125,7 +128,14 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     }
 
     public override long Next(string sequence) => sequences is null ? throw PgError.NotServed("nextval in this place")
-        : sequences.Next(new SequenceIn(database, Schema.Sequence(sequence) ?? throw PgError.Of("42P01", $"relation \"{sequence}\" does not exist")));
+        : sequences.Next(new SequenceIn(database, Schema.Sequence(sequence) ?? throw MissingSequence(sequence)));
+
+    /// <summary>A file repair can lose the declaration of a sequence and keep that of its table.</summary>
+    private OperationError MissingSequence(string sequence)
+    {
+        data.Access.Databases.Find(database)?.RequireReplica(ReplicaUse.Read);
+        return PgError.Of("42P01", $"relation \"{sequence}\" does not exist");
+    }
 
     /// <summary>Whether the caller's rule by row lets it see a record. A table that its role may not read needs no rule.</summary>
     public bool Shows(TableDefinition table, RecordKey key, EncodedRecord record) =>

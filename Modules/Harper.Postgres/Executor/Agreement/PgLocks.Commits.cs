@@ -41,7 +41,7 @@ internal sealed partial class PgLocks
         if (writes.Count > 0 && writes[0].Table == HiddenTables.Schema) commit = commit with { Supersedes = SupersededBy(writes, database) };
         var time = parts.Sql.Time;
         if (holder == OfLeader) writes.Name = new WriteName($"sql/{SessionId:N}{++_commits:x}", time.GetUtcNow().ToUnixTimeMilliseconds(), IsInDoubt: false);
-        var (began, attempts) = (time.GetTimestamp(), 0);
+        var (began, attempts, depth) = (time.GetTimestamp(), 0, holder.Depth);
         OperationError? firstDoubt = null;
         LockRefusal? refusal = null;
 
@@ -57,7 +57,7 @@ internal sealed partial class PgLocks
                     if (refusal is { } last && !await TryRecoverAsync(holder, last, database, writes, cancellation).ConfigureAwait(false))
                     {
                         if (!commit.IsOptimistic || time.GetElapsedTime(began) > parts.Limits.LockWait) throw firstDoubt ?? PgTransaction.Overtaken();
-                        await Task.Delay(BusyPause, time, cancellation).ConfigureAwait(false);
+                        await PauseAsync(holder, depth, cancellation).ConfigureAwait(false);
                     }
 
                     (refusal, sent) = (null, time.GetTimestamp());
@@ -134,6 +134,22 @@ internal sealed partial class PgLocks
         {
             var needed = WantedLock.ToCommit(database.Name, writes.ToRequest(null).Writes);
             return await TakeAsync(holder, database.Name, needed, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            await holder.BeginTurnAsync(default).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The deadlock detector cannot see this wait, so it gives up the locks that the commit has taken.</summary>
+    private async Task PauseAsync(LockHolder holder, int depth, CancellationToken cancellation)
+    {
+        holder.ReleaseTo(depth);
+        holder.EndTurn();
+        try
+        {
+            await holder.TellReleasesAsync().ConfigureAwait(false);
+            await Task.Delay(BusyPause, parts.Sql.Time, cancellation).ConfigureAwait(false);
         }
         finally
         {
