@@ -8,6 +8,23 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A node under repair reports that the sequence of a table does not exist.
+    [InlineData("891279307:Eventual,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,ReadErrors,Corruption,DiskRollback,Sql,RaftLogs,"
+        + "ActiveActive,Sites,Swarm")]
+    // A commit in doubt keeps its locks while it waits for those of a constraint.
+    [InlineData("891272646:SmallThresholds,Purge,Partitions,DiskRollback,CounterRuns,Sql,Swarm")]
+    // An edge trims the write that moved a row out of its filter, before any hub has it.
+    [InlineData("891274217:EventualDdl,Edges,SmallThresholds,Trim,Purge,FilterChanges,Partitions,Crashes,WithheldWrites,Swarm")]
+    // During a one-way partition, a node hands on an old version of a moved row, and then forgets it.
+    [InlineData("891270655:FullySharded,SingleReplica,ShardByValue,DeferredSync,SmallThresholds,Partitions,Crashes,ReadErrors,CounterRuns,Sql,ActiveActive,"
+        + "Sites,Swarm")]
+    // A hub sends a new node an edge's late write whose row was deleted and purged.
+    [InlineData("891277717:Edges,Trim,Purge,Resync,Join,Restore,FilterChanges,Partitions,Crashes,Corruption,EventualUpdates,RaftLogs,Swarm")]
+    // The only voter is restored, renames a table and trims its log, and then no copy ever starts.
+    [InlineData("891272754:Ddl,LargeTransactions,Snapshots,SmallThresholds,Trim,Purge,Restore,Partitions,Stalls,Crashes,ClockJumps,ReadErrors,Corruption,"
+        + "RaftLogs,Swarm")]
+    // Anti-entropy repair counts an increment of a long numeric twice in a sharded table.
+    [InlineData("891279979:EventualDdl,ShardedDdl,Trim,Purge,Verify,Join,Partitions,Crashes,ClockJumps,CounterRuns,EventualUpdates,Swarm")]
     // Only an edge has a write after its origin and the hub were restored.
     [InlineData("711368044:Edges,Trim,Purge,Join,Restore,FilterChanges,Partitions,Crashes,Corruption,Sql,Swarm")]
     // An edge keeps a row whose newest change its repaired hub had ahead of its vector.

@@ -34,6 +34,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         Peer = dialect.Holder,
         IsEdge = origin => source.Database.Engine.Positions.FilterOfEdge(origin) is not null,
         Through = source.Database.Engine.Positions.Through,
+        SettledTo = source.Database.Engine.Positions.SettledTo,
         Rows = plan.Rows is not { } rows ? null : new RowSifting(rows, plan, source.Self, (table, key) =>
         {
             using var view = source.Database.OpenView();

@@ -55,6 +55,9 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     /// <summary>This node's vector when the stream began.</summary>
     internal ImmutableDictionary<NodeName, double> Through { get; init; } = [];
 
+    /// <summary>Every member has the entries up to this position. One that is sent again could bring back a row whose tombstone is purged.</summary>
+    internal double SettledTo { get; init; }
+
     /// <summary>The peer has reported the Raft commits up to this one, so they are omitted (rule 39).</summary>
     internal Stamp Applied { get; set; }
 
@@ -215,7 +218,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
 
             // A peer that lacked an earlier entry of this edge had excluded it, so its confirmations do not cover the later ones.
             // Neither do they cover the withheld writes that are logged ahead of the first entry that it lacks.
-            var leadsLackedEntry = double.IsNaN(entry.Previous) && entry.Position > start && start < Through.GetValueOrDefault(origin);
+            var leadsLackedEntry = double.IsNaN(entry.Previous) && entry.Position > Math.Max(start, SettledTo) && start < Through.GetValueOrDefault(origin);
             if (IsEdge?.Invoke(origin) == true && (entry.Position > Plan.RowsAfter || _seen.ContainsKey(origin) || leadsLackedEntry)) return true;
         }
 

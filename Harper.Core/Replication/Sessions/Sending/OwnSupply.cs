@@ -132,7 +132,7 @@ internal static class OwnSupply
     /// The database is incomplete while this node copies it, while lost changes of this node are being fetched back, after it was set back, and for a copy also
     /// when this node's first copy left out old rows.
     /// </summary>
-    private static bool IsIncomplete(SendingSteps step) =>
+    public static bool IsIncomplete(SendingSteps step) =>
         step.Moment is { Positions: var positions } && (positions.Copy is not null || PeerMarks.RecoversOwn(positions, step.Context.Self)
             || (positions.Since is not null && SendingRequests.AsksForCopy(step.State))
             || (positions is { SetBackAt: not null, Missing: null or { Merged.IsEmpty: true } }

@@ -41,9 +41,10 @@ internal static class SendingTurns
             step.Note($"{peer} has writes of this node up to {ahead.Seen:R}, which are not here", isAlarm: true);
             LostWriteClaims.Claim(step, ahead.Seen, "position ahead of the log");
         }
-        else if (answer is SendAnswer.Copy { IsForDecided: true } && step.State.Phase == SendingPhase.Waiting)
+        else if (answer is SendAnswer.Copy { IsForDecided: true } && step.State.Phase == SendingPhase.Waiting && !OwnSupply.IsIncomplete(step))
         {
             // The peer has got those changes from the voters while its request waited. A needless copy would leave a gap in its log, and end its MQTT sessions.
+            // While this node is incomplete, the next request would only wait again.
             step.Close(SessionClose.Resume(OwnSupply.Copied));
         }
         else if ((answer is SendAnswer.Copy { Plan.Only: null } && dialect.DefersCopy(step)) || (answer is SendAnswer.Copy && IsBehindEdge(step, request)))

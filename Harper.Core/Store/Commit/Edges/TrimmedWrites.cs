@@ -39,8 +39,12 @@ internal static class TrimmedWrites
             var row = group.Find(table, logged.Change.Key);
             if (row.Current is { } current && Counter.IsFull(current)) continue;
 
-            // The row may have entered the filter again, without the write.
-            DoubtedChanges.SetAsideIfMissing(group, row, new CopiedChange(logged.Change, entry.Stamp), group.State.Self, Reason);
+            // The private tombstone of a row that the edge has moved out has the stamp of that write, but not its values.
+            // Any other row may have entered the filter again, without the write.
+            var copied = new CopiedChange(logged.Change, entry.Stamp);
+            var isMovedOut = row.Current is { IsGoneHere: true } gone && gone.Base >= entry.Stamp && !table.Definition.IsThinned;
+            if (isMovedOut) QuarantineResolution.SetDoubtedAside(group, copied, group.State.Self, Reason);
+            else DoubtedChanges.SetAsideIfMissing(group, row, copied, group.State.Self, Reason);
         }
     }
 }

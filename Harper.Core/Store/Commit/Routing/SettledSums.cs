@@ -140,7 +140,15 @@ internal static class SettledSums
         if (changes[1].Stamp.Version <= group.Positions.WatermarksAfter || own.Adds.Any(add => add.IsSum)) return false;
         if (changes[1].Stamp.Version > group.Positions.SettledTo) return false;
         var theirs = Merged(row, changes);
-        return !CounterWatermarks.Has(theirs) && Differing(own, theirs) is [];
+        return !CounterWatermarks.Has(theirs) && Differing(own, theirs) is [] && !theirs.Adds.Any(add => HasOtherExactSum(own, theirs, add.Name));
+    }
+
+    /// <summary>A numeric with more digits than a float holds is stored as text.</summary>
+    private static bool HasOtherExactSum(Row own, Row theirs, string name)
+    {
+        var (here, there) = (RowOverlay.Find(own.Value, name), RowOverlay.Find(theirs.Value, name));
+        if (PartialRow.IsElsewhere(here.Span) || PartialRow.IsElsewhere(there.Span)) return false;
+        return new AttributeStamps(own, 1).Of(name) == new AttributeStamps(theirs, 1).Of(name) && !here.Span.SequenceEqual(there.Span);
     }
 
     private static Row Merged(PendingRow row, ReadOnlySpan<CopiedChange> changes)

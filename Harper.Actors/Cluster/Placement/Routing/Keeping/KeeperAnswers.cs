@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Data;
 using Harper.Actors.Residency;
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Records;
@@ -22,6 +23,7 @@ internal static class KeeperAnswers
             HandOver.Rows => HandOver.Write(RowsOf(routed.Table, keys)),
             HandOver.Take or HandOver.TakeWithRun =>
                 HandOver.Write(await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), cancellation).ConfigureAwait(false)),
+            HandOver.Drop when IsUnreachable(routed, routing.Layout, question.Asker) => throw new OperationError(503, "it cannot reach this node"),
             HandOver.Drop => HandOver.Write(
                 await DropAsync(routed, routing, [.. keys.Zip(HolderAnswer.ReadFingerprints(details, keys.Length))], null).ConfigureAwait(false)),
             HandOver.Placed => HandOver.WriteVersions(routed.Table.Database.Engine.Positions.Head, routed.Keeper.PlacedOn(question.Asker, routing)),
@@ -57,6 +59,9 @@ internal static class KeeperAnswers
         routed.Keeper.Count(dropped: dropped.Changed);
         return HandOver.OutcomesOf(dropped);
     }
+
+    /// <summary>This node may have handed on a version of the row that the asker has replaced. It keeps its own until it has compared them (rule 44).</summary>
+    private static bool IsUnreachable(RoutedTable routed, Layout layout, NodeName asker) => layout.IndexOf(asker) >= 0 && !routed.IsPresent(asker);
 
     private static async Task<ReadOnlyMemory<byte>> VouchAsync(SpreadTable table, RecordKey[] keys)
     {

@@ -86,7 +86,8 @@ internal sealed class SendingToOurs : SendingDialect
 
         if ((resume is null ? added : resume.Only?.Or(added ?? TableFilter.None)) is { } only && !BelowFloor(plan, positions, out _))
         {
-            var then = GoingOn(plan);
+            // A new peer has confirmed nothing. A late change that is settled here could bring back a row whose tombstone is purged.
+            var then = GoingOn(plan with { Passed = Math.Max(plan.Passed, positions.SettledTo) });
             return new SendAnswer.Copy(
                 new CopyPlan(CopyPlace.Beginning, positions.CopyVector, positions.Head, then, then.After) { Since = since, Only = only.And(filter) },
                 copy ?? "it takes more tables than before");
