@@ -8,6 +8,8 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A relay brings a rolled-back node's next write first, which hides the lost ones from the handshake.
+    [InlineData("295921287:Eventual,Ddl,DeferredSync,SmallThresholds,Trim,Purge,Resync,Partitions,Crashes,ClockJumps,DiskRollback,CounterRuns,Swarm")]
     // A node under repair reports that the sequence of a table does not exist.
     [InlineData("891279307:Eventual,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,ReadErrors,Corruption,DiskRollback,Sql,RaftLogs,"
         + "ActiveActive,Sites,Swarm")]

@@ -252,6 +252,12 @@ public sealed record ReplicationPositions
     /// <summary>On a node with a filter on rows: the last position that has left the log. The floor tells only versions, which may be far older.</summary>
     internal double TrimmedTo { get; init; }
 
+    /// <summary>
+    /// Origin → its last version here, if a relay has then brought a transaction that does not follow it. The origin may have lost that write in a rollback,
+    /// so the next handshake names it instead of the newer one (rule 16). It is not stored.
+    /// </summary>
+    internal ImmutableDictionary<NodeName, double> ForkedAt { get; init; } = [];
+
     /// <summary>Null if the database has never had a publication.</summary>
     internal TransactionLog.DecodingFloor? DecodingFloor { get; init; }
 

@@ -370,7 +370,7 @@ internal static class CopyResolution
 
         // Lost changes of this node came back after peers had been told that there were no more. A new incarnation makes those peers ask again.
         var late = !isBehind && PeerMarks.HasLostOf(group.Positions, cursor.Source) && !PeerMarks.RecoversOwn(group.Positions, self);
-        var positions = group.Positions with { Copy = null, HasHistory = true };
+        var positions = group.Positions with { Copy = null, HasHistory = true, ForkedAt = group.Positions.ForkedAt.Remove(cursor.Source) };
         foreach (var (origin, version) in cursor.Vector) positions = Raise(group, Covering(group, positions, cursor, origin, version), origin, version);
         if (!isBehind) positions = PurgeState.Inherit(positions, cursor);
 

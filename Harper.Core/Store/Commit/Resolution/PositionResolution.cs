@@ -52,6 +52,7 @@ internal static class PositionResolution
             RowsOwed = positions.RowsOwed.Remove(peer),
             Hubs = positions.Hubs.Remove(peer),
             OwnWritesAt = positions.OwnWritesAt.Remove(peer),
+            ForkedAt = positions.ForkedAt.Remove(peer),
 
             // The source of the last copy is gone, and no other node can tell what its log had beyond the copied rows.
             Rest = positions.Rest?.Source == peer ? null : positions.Rest,

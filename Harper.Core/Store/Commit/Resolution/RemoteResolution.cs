@@ -41,9 +41,20 @@ internal static class RemoteResolution
         if (version > group.Now + group.State.Settings.MaxClockAheadMs && !Agreement.AgreedOrigin.Is(origin)) return TooEarly(group, request);
 
         if (version > through) DeferredRows.OnStubs(group, request);
+        if (complete && version > through && (request.Previous < through || !group.Positions.ForkedAt.IsEmpty)) NoteFork(group, request, through);
         var changed = Apply(group, transaction, complete && version > through ? through : Unordered, request);
         MoveCursor(group, request.Via, request.IssuerPosition);
         return new CommitResult.Applied(changed);
+    }
+
+    /// <summary>A transaction from the origin itself shows that a handshake has taken place.</summary>
+    private static void NoteFork(CommitGroup group, CommitRequest.Remote request, double through)
+    {
+        var (origin, forks) = (request.Transaction.Stamp.Origin, group.Positions.ForkedAt);
+        if (request.Via == origin) forks = forks.Remove(origin);
+        else if (request.Previous < through && request.Under is null && !forks.ContainsKey(origin) && group.Positions.PeerIncarnations.ContainsKey(origin))
+            forks = forks.Add(origin, through);
+        if (forks != group.Positions.ForkedAt) group.Positions = group.Positions with { ForkedAt = forks };
     }
 
     private static Transaction WithContents(CommitGroup group, CommitRequest.Remote request)
