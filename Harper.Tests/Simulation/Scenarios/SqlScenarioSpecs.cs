@@ -82,9 +82,9 @@ public sealed class SqlScenarioSpecs
     });
 
     [Theory]
-    [InlineData("REPEATABLE READ", 1, "40001")]
-    [InlineData("SERIALIZABLE", 1, "40001")]
-    [InlineData("REPEATABLE READ", 2, null)]
+    [InlineData("REPEATABLE READ", 3, "40001")]
+    [InlineData("SERIALIZABLE", 3, "40001")]
+    [InlineData("REPEATABLE READ", 4, null)]
     public void A_rewrite_should_fail_only_if_a_written_row_has_changed_since_the_snapshot(string level, int otherId, string? state) =>
         Scenario.Run(Feature.Sql, 1, (_, cluster) =>
         {
@@ -92,10 +92,10 @@ public sealed class SqlScenarioSpecs
             using SimulatedConnection client = server.Rent(), other = server.Rent();
             Ask(cluster, client, "CREATE TABLE p (id int PRIMARY KEY, n int); INSERT INTO p VALUES (1, 0), (2, 0)");
             Ask(cluster, client, $"BEGIN ISOLATION LEVEL {level}; SELECT 1");
-            Assert.Equal("UPDATE 1", Ask(cluster, other, $"UPDATE p SET n = n + 1 WHERE id = {otherId}").Text);
+            Assert.Equal("INSERT 0 1", Ask(cluster, other, $"INSERT INTO p VALUES ({otherId}, 1)").Text);
 
             Ask(cluster, client, "ALTER TABLE p ADD COLUMN a int");
-            Assert.Equal("INSERT 0 1", Ask(cluster, client, "INSERT INTO p VALUES (1, 10) ON CONFLICT (id) DO UPDATE SET n = p.n + 10").Text);
+            Assert.Equal("INSERT 0 1", Ask(cluster, client, "INSERT INTO p VALUES (3, 10)").Text);
             Assert.Equal(state, Ask(cluster, client, "ALTER TABLE p ADD COLUMN b int").State);
             Ask(cluster, client, "COMMIT");
             Assert.Equal(state is null ? "SELECT 1 (11)" : "SELECT 1 (1)", Ask(cluster, other, "SELECT sum(n) FROM p").ToString());

@@ -204,6 +204,22 @@ public sealed class IsolationSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
+    public async Task An_upsert_after_own_DDL_should_fail_on_a_row_that_its_snapshot_lacks()
+    {
+        using PgProbe probe = await LogInAsync(voters.Nodes[1].Address), other = await LogInAsync(voters.Nodes[1].Address);
+        await RunAsync(other, "CREATE TABLE altered (id int PRIMARY KEY, n int)");
+        foreach (var action in new[] { "UPDATE SET n = 2", "NOTHING" })
+        {
+            await RunAsync(other, "DELETE FROM altered");
+            await RunAsync(probe, "BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE altered");
+            await RunAsync(other, "INSERT INTO altered VALUES (1, 1)");
+            await RunAsync(probe, "ALTER TABLE altered ADD c int");
+            Assert.Equal("error 40001; ready E", await probe.AskAsync($"INSERT INTO altered VALUES (1, 2) ON CONFLICT (id) DO {action}"));
+            await RunAsync(probe, "ROLLBACK");
+        }
+    }
+
+    [Fact]
     public async Task Exists_should_not_evaluate_its_select_list()
     {
         using var probe = await CreateAsync();

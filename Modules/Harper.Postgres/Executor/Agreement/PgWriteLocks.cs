@@ -62,7 +62,8 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
 
     public async ValueTask AcquireAsync(WriteDependencies run)
     {
-        _mustValidate |= AlwaysValidates;
+        // After its own DDL a transaction needs no further lock, and checks conflicts against a snapshot that may be older than that lock.
+        _mustValidate |= AlwaysValidates || (IsUpsert && !run.CanRestart);
         var required = run.Locks;
         var wanted = required.AreTaken ? [] : ReleaseUnwanted(required.ToRequest());
 
