@@ -8,6 +8,12 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A restored hub took its recovery for complete after a copy from a hub that had its lost writes only through an edge's filter.
+    [InlineData("967939777:Ddl,Edges,SmallThresholds,Join,Restore,Crashes,ClockJumps,DiskRollback,CounterRuns,Swarm")]
+    // At REPEATABLE READ, an upsert after the transaction's own DDL missed a row committed since its snapshot.
+    [InlineData("967947003:Leaves,Snapshots,SmallThresholds,Sql,RaftLogs,Swarm,Publications")]
+    // A snapshot that contained a DROP TABLE replaced a row that the dropping node had not received.
+    [InlineData("967945995:EventualDdl,Leaves,Snapshots,SmallThresholds,Trim,Resync,Verify,Partitions,Crashes,ClockJumps,ReadErrors,Sql,Swarm")]
     // A relay brings a rolled-back node's next write first, which hides the lost ones from the handshake.
     [InlineData("295921287:Eventual,Ddl,DeferredSync,SmallThresholds,Trim,Purge,Resync,Partitions,Crashes,ClockJumps,DiskRollback,CounterRuns,Swarm")]
     // A node under repair reports that the sequence of a table does not exist.

@@ -100,6 +100,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The rows of the running copy that have got <see cref="SettledSums"/> of the source, whose additions count however old they are.</summary>
     public HashSet<(int Table, Keys.RecordKey Key)> TakenSums { get; set; } = [];
 
+    public Edges.LostHubWrites LostHubWrites => field ??= new();
+
     public CounterRunWriter RunWriter { get; } = new();
 
     /// <summary>Null: no bucket follows the database.</summary>

@@ -90,7 +90,7 @@ public static class SetBack
     internal static ReplicationPositions AwaitingOwnWrites(ReplicationPositions positions, CopyCursor copy, NodeName self)
     {
         if (positions.SetBackAt is not null || positions.OwnWritesAt.IsEmpty) return positions;
-        var (lostTo, recoveredTo) = (positions.Floor.GetValueOrDefault(self), copy.Vector.GetValueOrDefault(self));
+        var (lostTo, recoveredTo) = (positions.Floor.GetValueOrDefault(self), FullyRecoveredTo(copy, self));
 
         // The copy of a Harper node does not say which writes it has returned.
         var hasVector = copy.SourceIncarnation != Incarnations.OfOriginal;
@@ -152,7 +152,10 @@ public static class SetBack
     /// </summary>
     internal static ReplicationPositions AfterHiddenLoss(ReplicationPositions positions) => MarkUnchecked(positions, SourcesOf(positions));
 
-    private static ReplicationPositions MarkUnchecked(ReplicationPositions positions, IEnumerable<NodeName> peers)
+    /// <summary>A source that got this node's writes through a filter has only some of them, whatever its vector says.</summary>
+    private static double FullyRecoveredTo(CopyCursor copy, NodeName self) => copy.Covers.ContainsKey(self) ? 0 : copy.Vector.GetValueOrDefault(self);
+
+    internal static ReplicationPositions MarkUnchecked(ReplicationPositions positions, IEnumerable<NodeName> peers)
     {
         var marked = peers.Where(peer => !PeerMarks.HasLostOf(positions, peer)).Select(peer => KeyValuePair.Create(peer, Incarnations.Unchecked));
         return positions with { PeerIncarnations = positions.PeerIncarnations.SetItems(marked) };

@@ -273,6 +273,7 @@ internal static class EdgeResolution
 
         // A copy has brought these changes with their row, and they only wait for their time.
         if (changes.TrueForAll(copied => IsDeferred(group, copied))) return changes;
+        if (isRow) group.State.LostHubWrites.OnRefused(group, via, before, changes);
         foreach (var copied in changes.Where(copied => copied.Stamp.Origin == via))
         {
             // A copy to the edge passes over the stub below. Only the quarantine then tells it of a write that the vector does not have yet.

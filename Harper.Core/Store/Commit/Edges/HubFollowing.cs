@@ -34,6 +34,7 @@ internal static class HubFollowing
     /// <summary>A row may be absent because of any Raft commit that the hub had when the copy ended, so reads wait for those commits.</summary>
     public static void OnCopyEnd(CommitGroup group, CommitRequest.CopyComplete request)
     {
+        group.State.LostHubWrites.OnCopyEnd(group, request.Cursor);
         if (!group.Positions.ReceivesFilteredRows) return;
 
         if (RepairedRows.ChecksAllRows(group.Positions, request.Cursor)) group.Positions = group.Positions with { AcceptedDamageUpTo = 0 };

@@ -74,6 +74,7 @@ internal sealed class SnapshotInstall : IDisposable
         if (SnapshotRules.LacksSwap(_manifest.Vector, _live.Catalog)) throw new SnapshotException("it is older than a table rewrite that this node has");
 
         for (var hasMore = true; hasMore;) hasMore = Replay(now) > 0;
+        RefuseUnseenRows();
         CopyUnreferencedBlobs(now);
         Commit(now, new Edit(group => _schema.Merge(group, _live.ReadStoredTables())));
         var keepRanges = new Edit(group => StoredRanges.CopyFrom(group, state.Store));
@@ -121,6 +122,18 @@ internal sealed class SnapshotInstall : IDisposable
         {
             if (_mergedTables!.Any(own => own.Definition.Name == name && !own.Definition.IsOfSql))
                 throw new SnapshotException($"it is older than the reuse of the name '{name}'");
+        }
+    }
+
+    /// <summary>Only a row-by-row copy saves this node's rows from a drop or a truncation that did not know of them (rule 54).</summary>
+    private void RefuseUnseenRows()
+    {
+        var (own, received) = (_live.State.Schema.Versions, _merged.State.Schema.Versions);
+        foreach (var table in _live.State.Tables.Values)
+        {
+            if (table is not { Rows: > 0, Definition: { IsAgreed: false, Declaration: { } declared } } || HiddenTables.Has(table.Name)) continue;
+            if (own.GetValueOrDefault(declared.RowKey) != received.GetValueOrDefault(declared.RowKey))
+                throw new SnapshotException($"it has another definition of '{table.Name}', in which this node has rows");
         }
     }
 
