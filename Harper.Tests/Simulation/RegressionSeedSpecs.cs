@@ -8,6 +8,10 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // Two nodes sharded a table by different rules at once, and a third released the column of the rule that won.
+    [InlineData("94182504:Eventual,Sharded,Snapshots,DeferredSync,Purge,Partitions")]
+    // A rolled-back node resumed another peer's copy at the only peer that had its lost delete, and never got that delete.
+    [InlineData("94179886:Eventual,Snapshots,DeferredSync,Trim,Purge,Join,Partitions,Stalls,Crashes,ClockJumps,ReadErrors,DiskRollback,Swarm")]
     // A restored hub took its recovery for complete after a copy from a hub that had its lost writes only through an edge's filter.
     [InlineData("967939777:Ddl,Edges,SmallThresholds,Join,Restore,Crashes,ClockJumps,DiskRollback,CounterRuns,Swarm")]
     // At REPEATABLE READ, an upsert after the transaction's own DDL missed a row committed since its snapshot.
@@ -369,7 +373,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("847253166:Edges,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Join,Partitions,FullDisk,WithheldWrites,Sql,ActiveActive,Swarm")]
 
     // A node loses unsynced writes while its clock is behind its log, and gives their versions to new ones.
-    [InlineData("97813877:Edges,ColdStart,AsyncDurability,DeferredSync,Trim,Restore,FilterChanges,Partitions,Crashes,ClockJumps,CounterRuns,EventualUpdates,RaftLogs,Swarm")]
+    [InlineData("97813877:Edges,ColdStart,AsyncDurability,DeferredSync,Trim,Restore,FilterChanges,Partitions,Crashes,ClockJumps,"
+        + "CounterRuns,EventualUpdates,RaftLogs,Swarm")]
 
     // A copy brings a hub an increment that it had refused, and its peers have passed over that increment.
     [InlineData("97814618:Expiry,Edges,DeferredSync,Crashes,ReadErrors,WithheldWrites,Swarm")]

@@ -61,7 +61,13 @@ internal sealed class ShardedWorkload : Workload
     private string? FindDifference(SimulatedNode node, SpreadTable table, TableDefinition definition, RecordKey key)
     {
         if (RowText.Stored(node, Table, key) is not { Exists: true } row) return _ledger.FindDifference(node, key, "");
-        if (table.PlacementOf(definition, key, row, out var seed) is not { } placement) return $"A row has no place\n{_ledger.StoryOf(key)}";
+
+        // Under a concurrent rule that has lost, a node may have released the column that places the row. It must then be no replica.
+        var placed = PartialRow.IsWhole(row.Value) || table.PlacementOf(definition, key, row, out _) is not null
+            ? row
+            : Nodes.Select(other => RowText.Stored(other, Table, key)).FirstOrDefault(other => other is not null && PartialRow.IsWhole(other.Value));
+        if (table.PlacementOf(definition, key, placed ?? row, out var seed) is not { } placement)
+            return $"A row has no place\n{_ledger.StoryOf(key)}";
         if (table.Share().Map.Choose(placement, seed).Includes(node.Self)) return _ledger.FindDifference(node, key, RowText.Of(row));
         var keepsValues = !Setup.Has(Feature.Purge) && !ReferenceEquals(PartialRow.Release(row, definition), row);
         return keepsValues ? $"A node that is no replica keeps values\n{node}: {_ledger.StoryOf(key)}" : null;

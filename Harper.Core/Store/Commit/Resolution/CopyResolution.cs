@@ -39,7 +39,11 @@ internal static class CopyResolution
         var isOriginal = request.Cursor.SourceIncarnation == Incarnations.OfOriginal;
         var changed = MergeAll(group, rows, request.Cursor.Source, isOriginal, copy: request.Cursor);
         foreach (var (row, united) in summed) group.Replace(row, united);
-        var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
+
+        // A peer that resumes another's copy does not return the lost writes that it has in the earlier rows.
+        var source = request.Cursor.Source;
+        var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { } running
+            && (running.IsBehindClaim || (running.Source != source && group.Positions.OwnWritesAt.ContainsKey(source)));
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
         return new CommitResult.Applied(changed > 0);
     }
