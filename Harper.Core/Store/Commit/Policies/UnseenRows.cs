@@ -36,10 +36,12 @@ internal sealed class UnseenRows(CommitGroup group, ReceivedVersions received, d
         return ReceivedVersions.Of(others.ToImmutableDictionary(origin => origin, _ => double.MaxValue));
     }
 
+    public static bool AppliesTo(TableState table) => !table.Definition.IsAgreed && !HiddenTables.Has(table.Name);
+
     /// <summary>Call before the table is dropped. Afterwards its name may belong to an empty table, which the caller drops instead.</summary>
     public void Save(TableState table, TableName name, double droppedAt)
     {
-        if (table.Definition.IsAgreed || HiddenTables.Has(table.Name)) return;
+        if (!AppliesTo(table)) return;
         var filters = IsDroppingEdge ? [] : SendingFiltersOf(group, name);
         if (filters is [] && received.Since == 0 && !MayHaveAny(table, name)) return;
         var into = DisplacedTables.NameOfDropped(name, droppedAt);

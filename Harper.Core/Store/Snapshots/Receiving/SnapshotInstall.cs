@@ -131,7 +131,7 @@ internal sealed class SnapshotInstall : IDisposable
         var (own, received) = (_live.State.Schema.Versions, _merged.State.Schema.Versions);
         foreach (var table in _live.State.Tables.Values)
         {
-            if (table is not { Rows: > 0, Definition: { IsAgreed: false, Declaration: { } declared } } || HiddenTables.Has(table.Name)) continue;
+            if (table is not { Rows: > 0, Definition.Declaration: { } declared } || !UnseenRows.AppliesTo(table)) continue;
             if (own.GetValueOrDefault(declared.RowKey) != received.GetValueOrDefault(declared.RowKey))
                 throw new SnapshotException($"it has another definition of '{table.Name}', in which this node has rows");
         }
