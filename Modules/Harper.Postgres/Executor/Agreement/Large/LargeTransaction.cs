@@ -69,6 +69,10 @@ internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction)
         var catalog = pending.Schema?.Changes.Over(scope.Database.Engine.Catalog) ?? scope.Database.Engine.Catalog;
         var tables = pending.Tables.Select(table => catalog.Find(table.Name)).OfType<TableDefinition>().Where(CanHaveIntents).ToList();
         if (tables is []) return;
+
+        // Another node has made the table strongly consistent since the write, and may have renamed its columns too.
+        if (pending.Tables.Any(written => written.HasLocalLocks && tables.Exists(table => table.Name == written.Name && !table.IsPending)))
+            throw PgIsolation.ConcurrentUpdate();
         transaction.Define(pending);
         var writer = new IntentWriter(scope, session: null);
         var writes = pending.Writes.Select(one => one.Write).ToLookup(write => write.Table);
