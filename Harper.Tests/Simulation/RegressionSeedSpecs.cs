@@ -8,6 +8,11 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A large transaction stored rows under old column names after their table had become strongly consistent.
+    [InlineData("34633341:Ddl,Edges,SmallThresholds,CounterRuns,Sql,RaftLogs,ActiveActive,Swarm")]
+    // A repaired node deleted rows that the source of its copy still deferred.
+    [InlineData("34628577:Eventual,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,Sql,RaftLogs,"
+        + "Swarm")]
     // Two nodes sharded a table by different rules at once, and a third released the column of the rule that won.
     [InlineData("94182504:Eventual,Sharded,Snapshots,DeferredSync,Purge,Partitions")]
     // A rolled-back node resumed another peer's copy at the only peer that had its lost delete, and never got that delete.

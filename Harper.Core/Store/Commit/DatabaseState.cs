@@ -100,6 +100,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The rows of the running copy that have got <see cref="SettledSums"/> of the source, whose additions count however old they are.</summary>
     public HashSet<(int Table, Keys.RecordKey Key)> TakenSums { get; set; } = [];
 
+    /// <summary>The changes that the source of the running copy still defers. Its vector may cover them, although its rows lack them (rule 22).</summary>
+    public HashSet<Records.Stamp> DeferredAtSource { get; } = [];
+
     public Edges.LostHubWrites LostHubWrites => field ??= new();
 
     public CounterRunWriter RunWriter { get; } = new();

@@ -77,6 +77,7 @@ internal static class QuarantineResolution
         var (entry, isCopied) = request.Transaction;
         entry = entry with { Transaction = entry.Transaction with { Changes = [.. entry.Transaction.Changes.Select(change => group.State.Blobs.Adopt(group, request.Via, change))] } };
         var (version, origin) = entry.Transaction.Stamp;
+        if (entry.ReleaseAt is not null) group.State.DeferredAtSource.Add(entry.Transaction.Stamp);
         if (version <= group.Positions.Through.GetValueOrDefault(origin) && version > group.Positions.Floor.GetValueOrDefault(origin))
             return new CommitResult.Applied(false);
 

@@ -366,6 +366,7 @@ internal static class CopyResolution
         group.State.TakenSums = [];
         if (cursor.IsPartial) return OfAddedTables(group, request);
         CopySweep.End(group, request);
+        group.State.DeferredAtSource.Clear();
         var before = group.Positions;
         foreach (var (origin, version) in cursor.Vector) group.State.Shares = group.State.Shares.Relayed(origin, version);
 

@@ -127,7 +127,8 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
         _bytes += current.Value.Values.Length;
     }
 
-    private static bool Covers(ImmutableDictionary<NodeName, double> known, Stamp stamp) => stamp.Version <= known.GetValueOrDefault(stamp.Origin);
+    private bool Covers(ImmutableDictionary<NodeName, double> known, Stamp stamp) =>
+        stamp.Version <= known.GetValueOrDefault(stamp.Origin) && !group.State.DeferredAtSource.Contains(stamp);
 
     private void Finish(IStoreCursor rows)
     {
@@ -189,8 +190,8 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
         }
     }
 
-    private static bool WasDeleted(Row? row, ImmutableDictionary<NodeName, double> known) =>
-        row is not null && SetBack.IsKnown(row, known, double.PositiveInfinity);
+    private bool WasDeleted(Row? row, ImmutableDictionary<NodeName, double> known) =>
+        row is not null && SetBack.IsKnown(row, known, double.PositiveInfinity) && !row.Stamps.Any(group.State.DeferredAtSource.Contains);
 
     /// <summary>Returns the vector as far as the source has all changes to this table.</summary>
     private ImmutableDictionary<NodeName, double> VectorOf(TableName table)
