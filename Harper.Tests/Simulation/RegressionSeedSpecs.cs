@@ -8,6 +8,9 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A restored hub did not get its write back from an edge whose filter had changed.
+    [InlineData("34626538:Eventual,Edges,SmallThresholds,Trim,Purge,Resync,Join,Restore,FilterChanges,Partitions,Stalls,Crashes,ClockJumps,FullDisk,"
+        + "DiskRollback,NodeLoss,Swarm")]
     // A large transaction stored rows under old column names after their table had become strongly consistent.
     [InlineData("34633341:Ddl,Edges,SmallThresholds,CounterRuns,Sql,RaftLogs,ActiveActive,Swarm")]
     // A repaired node deleted rows that the source of its copy still deferred.

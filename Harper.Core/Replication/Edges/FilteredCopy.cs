@@ -18,6 +18,9 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
     private (TableName Table, RecordKey? Key)? _last;
     private List<(LoggedChange Stub, Stamp Stamp)> _receipts = [];
 
+    /// <summary>The peer, if it takes a copy of all tables. A hub does so to recover its own lost writes (rule 16).</summary>
+    public NodeName? FullCopyFor { get; init; }
+
     public ICopiedRows Over(ICopiedRows rows, IReadView view) => new Sifted(this, rows, view);
 
     /// <param name="place">Where the chunk began.</param>
@@ -124,6 +127,14 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         return hasEarlierWrite || row.Has(given) ? given : null;
     }
 
+    /// <summary>The hub's last write to a row that an earlier filter has left on this edge. The hub may have lost it, and then cannot remove the row.</summary>
+    private Stamp? LeftByEarlierFilter(TableDefinition table, Row row)
+    {
+        if (_toEdge || FullCopyFor is not { } hub || !row.HasValues || Routing.SpreadFilter.Applies(table)) return null;
+        if (filter.Down.GetValueOrDefault(table.Name)?.Matches(row) != false) return null;
+        return row.LastWriteOf(hub) is var last && last != default ? last : null;
+    }
+
     private bool Limits(TableDefinition table) => filter.Limits(table.Name, _toEdge);
 
     private sealed class Sifted(FilteredCopy copy, ICopiedRows rows, IReadView view) : ICopiedRows
@@ -131,11 +142,15 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes)
         {
             if (!copy.Limits(table) || copy.Passes(table, row)) return rows.Add(table, key, row, changes);
-            if (!table.Allows(TableFeature.RowFilter) || copy.GivenTo(view, table, key, row) is not { } given) return copy.AddReceipt(table, key, row);
+            if (!table.Allows(TableFeature.RowFilter)) return 0;
+            var (given, ofHub) = (copy.GivenTo(view, table, key, row), copy.LeftByEarlierFilter(table, row));
+            if (given is null && ofHub is null) return copy.AddReceipt(table, key, row);
             var all = ImmutableArray.CreateBuilder<CopiedChange>();
             var bytes = rows.Add(table, key, row, all);
-            changes.AddRange(all.Where(each => each.Stamp.Origin == given.Origin && each.Stamp <= given));
+            changes.AddRange(all.Where(each => IsUpTo(each.Stamp, given) || IsUpTo(each.Stamp, ofHub)));
             return bytes;
         }
+
+        private static bool IsUpTo(Stamp stamp, Stamp? last) => stamp.Origin == last?.Origin && stamp <= last;
     }
 }

@@ -21,7 +21,9 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 {
     private readonly IDatabaseHandle _database = source.Database;
     private readonly OutgoingChanges _changes = source.Changes;
-    private readonly FilteredCopy? _filtered = work.Plan.Rows is { } rows ? new FilteredCopy(rows, source.Self) : null;
+    private readonly FilteredCopy? _filtered = work.Plan.Rows is { } rows
+        ? new FilteredCopy(rows, source.Self) { FullCopyFor = work.Copy is { Only: null } ? source.Peer : null }
+        : null;
 
     /// <summary>After which key the quarantine is read on; null once all of it was sent.</summary>
     private ReadOnlyMemory<byte>? _held = ReadOnlyMemory<byte>.Empty;
