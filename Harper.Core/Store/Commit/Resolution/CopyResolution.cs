@@ -364,9 +364,11 @@ internal static class CopyResolution
         // The source takes the confirmation that follows for the word that all rows of the copy are on this disk.
         group.MustSync |= !group.State.Settings.Sync;
         group.State.TakenSums = [];
+        if (!cursor.IsPartial) CopySweep.End(group, request);
+
+        // A full copy that is still to be resumed needs the set for its own sweep.
+        if (!cursor.IsPartial || group.Positions.Copy is not { IsPartial: false }) group.State.DeferredAtSource.Clear();
         if (cursor.IsPartial) return OfAddedTables(group, request);
-        CopySweep.End(group, request);
-        group.State.DeferredAtSource.Clear();
         var before = group.Positions;
         foreach (var (origin, version) in cursor.Vector) group.State.Shares = group.State.Shares.Relayed(origin, version);
 
