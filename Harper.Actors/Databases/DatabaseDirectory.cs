@@ -27,6 +27,10 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
 
     internal DatabaseDiscovery Discovery { get; } = new();
 
+    ReplicatedDrops? IDatabaseDirectory.ReplicatedDrops => Drops;
+
+    internal ReplicatedDrops Drops { get; } = new();
+
     public IReadOnlyCollection<IDatabaseHandle> All
     {
         get

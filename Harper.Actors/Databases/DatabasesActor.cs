@@ -59,6 +59,7 @@ internal sealed class DatabasesActor : DescribedActor, IWithTimers
     {
         _services.Databases.Own(Self);
         _services.Databases.FindAside = FindAside;
+        _services.Databases.Drops.Start(_services.Clock.NowMs);
         Timers.StartPeriodicTimer(nameof(RoomDue), RoomDue.Instance, RoomInterval);
         ScheduleVerification();
         foreach (var parent in _services.Folders.Parents)

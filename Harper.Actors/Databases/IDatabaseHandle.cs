@@ -144,6 +144,8 @@ public interface IDatabaseDirectory
     /// <summary>The last databases that were dropped since the start, each with the time.</summary>
     internal ImmutableArray<(DatabaseName Name, double Time)> Dropped => [];
 
+    internal ReplicatedDrops? ReplicatedDrops => null;
+
     /// <summary>Closes the database, renames its folder and opens an empty one in its place; tables that stay local keep their rows (rule 25).</summary>
     /// <param name="replicates">Whether tables are replicated that do not say so themselves.</param>
     /// <returns>The old files' folder; null when there is no such database.</returns>

@@ -164,15 +164,11 @@ public sealed class ReturningNodeSpecs : BucketNodes
 
         await shop.CallAsync(new { operation = "pause_link", hostname = "*" });
         foreach (var table in new[] { "declared", "plain" }) await WriteAsync(shop, $"INSERT INTO busy.{table} (id) VALUES (2)");
-
-        // A peer that has yet to run the drop could otherwise announce its tables to the office again.
-        await nodes[1].CallAsync(new { operation = "pause_link", hostname = "*" });
         var answer = $"{await office.CallAsync(new { operation = "drop_database", database = "busy", replicated = true })}";
 
         Assert.Equal(["busy.declared", "busy.plain"], RecoveryTables(shop).Select(name => name.Split('_')[0]));
         await CreateAsync(office, "plain", database: "busy");
         await WriteAsync(office, "INSERT INTO busy.plain (id) VALUES (3)");
-        await nodes[1].CallAsync(new { operation = "resume_link", hostname = "*" });
         await shop.CallAsync(new { operation = "resume_link", hostname = "*" });
         await UntilAsync(shop, "SELECT id FROM busy.plain", "3");
         await WriteAsync(shop, "INSERT INTO busy.plain (id) VALUES (4)");

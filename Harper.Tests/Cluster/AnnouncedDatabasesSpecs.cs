@@ -38,6 +38,51 @@ public sealed class AnnouncedDatabasesSpecs : ScriptedPeerSpecBase
         Assert.InRange(node.Databases.All.Count, Most + 1, Most + 2);
     }
 
+    [Fact]
+    public async Task A_peer_that_has_yet_to_run_a_replicated_drop_should_not_bring_the_database_back()
+    {
+        Listen(Liar);
+        var node = await StartAsync(new ClusterNodeOptions(Node) { Network = Network }.With(Liar));
+        await using var peer = await SystemAsync();
+        var drops = node.Databases.ReplicatedDrops!;
+        var time = await DropAsync(node, "shop");
+
+        await AnnounceAsync(peer, "shop", time - 1, "old");
+        await AnnounceAsync(peer, "other", time - 1, "t");
+        await Wait.UntilAsync(() => Tables(node, "other") == "t", "the later announcement is handled");
+        Assert.Null(node.Databases.Find(new DatabaseName("shop")));
+
+        await AnnounceAsync(peer, "shop", time, "new");
+        await Wait.UntilAsync(() => Tables(node, "shop") == "new", "the peer has run the drop, and created the database again");
+
+        drops.MaxDelay = TimeSpan.FromSeconds(2);
+        var (ran, missed) = (await DropAsync(node, "ran"), await DropAsync(node, "missed"));
+        await AnnounceAsync(peer, "ran", ran - 1, "old");
+        await AnnounceAsync(peer, "ran", ran);
+        await AnnounceAsync(peer, "missed", missed - 1, "old");
+        await Wait.UntilAsync(() => Tables(node, "missed") == "old", "a peer that has missed the drop still has the database");
+        Assert.Null(node.Databases.Find(new DatabaseName("ran")));
+    }
+
+    /// <summary>Creates a database, drops it, and returns the time of the drop.</summary>
+    private static async Task<double> DropAsync(ClusterNode node, string database)
+    {
+        var (name, drops) = (new DatabaseName(database), node.Databases.ReplicatedDrops!);
+        var (created, _) = await node.Databases.CreateAsync(name);
+        var time = drops.NextTime(name, created.Now);
+        await drops.RunAsync(name, time, () => node.Databases.DropAsync(name));
+        return time;
+    }
+
+    private static async Task AnnounceAsync(ScriptedSource peer, string database, double dropsDoneUpTo, params string[] tables)
+    {
+        var announced = tables.Select(table => new AnnouncedTable(new TableName(table), false, [new AnnouncedAttribute("id", null, true)]));
+        await peer.SendAsync(new ControlFrame.DbSchema([.. announced], new DatabaseName(database)) { DropsDoneUpTo = dropsDoneUpTo });
+    }
+
+    private static string Tables(ClusterNode node, string database) =>
+        string.Join(' ', node.Databases.Find(new DatabaseName(database))?.Engine.Catalog.Tables.Keys ?? []);
+
     private static PeerConnections Few(ConnectionServices services)
     {
         var few = services with { Settings = services.Settings with { AnnouncedDatabases = Most } };

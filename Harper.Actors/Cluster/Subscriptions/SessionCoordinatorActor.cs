@@ -35,6 +35,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
     private readonly Dictionary<DatabaseName, CopyCoordination> _coordinations = [];
     private readonly HashSet<IDatabaseHandle> _watched = [];
     private Action<DatabaseName, IDatabaseHandle?>? _onChanged;
+    private Action<DatabaseName>? _onDropEnded;
     private Action<IDatabaseHandle>? _onSchema;
     private readonly Func<DatabaseName, IEnumerable<NodeName>> _members;
     private readonly bool _failOver;
@@ -81,13 +82,16 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         var self = Self;
         _onSchema = handle => self.Tell(new SessionProtocol.SchemaChanged(handle.Name));
         _onChanged = (name, _) => self.Tell(new SessionProtocol.SchemaChanged(name));
+        _onDropEnded = name => self.Tell(new SessionProtocol.SchemaChanged(name));
         _databases.Changed += _onChanged;
+        _databases.ReplicatedDrops?.Ended += _onDropEnded;
         foreach (var database in _databases.All) Watch(database);
     }
 
     protected override void PostStop()
     {
         _databases.Changed -= _onChanged;
+        _databases.ReplicatedDrops?.Ended -= _onDropEnded;
         foreach (var database in _watched) database.SchemaChanged -= _onSchema;
     }
 

@@ -25,6 +25,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     /// <summary>Carries <see cref="SchemaEdit.EmptyDatabase.DroppedAt"/>.</summary>
     private const string DroppedAt = "dropped_at";
 
+    /// <summary>Carries the time by which <see cref="ReplicatedDrops"/> identifies the drop of a database.</summary>
+    private const string DropTime = "drop_time";
+
     internal Func<bool> SharesAgreedTables { get; init; } = () => false;
 
     /// <summary>Counts the records of routed tables; null: the node has none.</summary>
@@ -97,6 +100,14 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         async Task<OperationAnswer> DropAsync()
         {
             var forPeers = IsForThisNode(call) ? null : await DecideDropAsync(database, call.Fields, cancellation).ConfigureAwait(false);
+            if (databases.ReplicatedDrops is not { } drops || TimeOfReplicatedDrop(call, database, drops) is not { } time)
+                return await DropHereAsync(forPeers).ConfigureAwait(false);
+            forPeers = forPeers?.With(DropTime, time.ToString("R", CultureInfo.InvariantCulture));
+            return await drops.RunAsync(arguments.Database, time, () => DropHereAsync(forPeers)).ConfigureAwait(false);
+        }
+
+        async Task<OperationAnswer> DropHereAsync(OperationFields? forPeers)
+        {
             if (database is not null && await SaveUnseenRowsAsync(database, call).ConfigureAwait(false) is [_, ..] saved)
                 return OperationAnswer.Message($"deleted the tables of '{database.Name}', and kept unreplicated rows in {string.Join(", ", saved)}");
             return await databases.DropAsync(arguments.Database).ConfigureAwait(false)
@@ -104,6 +115,16 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
                 : throw databases.NoDatabase(arguments.Database, 404);
         }
     }
+
+    /// <summary>Null for a local drop, and for one that a Harper node or a release before 0.5.0 has forwarded.</summary>
+    private static double? TimeOfReplicatedDrop(OperationCall call, IDatabaseHandle? database, ReplicatedDrops drops)
+    {
+        if (call.Origin == CallOrigin.Socket) return TimeIn(call.Fields, DropTime);
+        return database is not null && call.Fields.Flag(ReplicatedFlag.Name) ? drops.NextTime(database.Name, database.Now) : null;
+    }
+
+    private static double? TimeIn(OperationFields fields, string name) =>
+        double.TryParse(fields.Text(name), CultureInfo.InvariantCulture, out var time) && double.IsFinite(time) ? time : null;
 
     /// <summary>Commits the drop of a database through Raft, and returns the operation to forward.</summary>
     private async Task<OperationFields> DecideDropAsync(IDatabaseHandle? database, OperationFields fields, CancellationToken cancellation)
@@ -123,7 +144,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     private static async Task<List<string>> SaveUnseenRowsAsync(IDatabaseHandle database, OperationCall call)
     {
         if (call.Origin != CallOrigin.Socket || call.Fields.Text(Received) is not { } received) return [];
-        var droppedAt = double.TryParse(call.Fields.Text(DroppedAt), CultureInfo.InvariantCulture, out var at) && double.IsFinite(at) ? at : 0;
+        var droppedAt = TimeIn(call.Fields, DroppedAt) ?? 0;
         var empty = new SchemaEdit.EmptyDatabase(ReceivedVersions.Parse(received), droppedAt, HadQuorum: !call.Fields.Has(Undecided));
 
         // The operation can overtake the Raft commit. If a full disk refuses that commit, the next one still checks its tables.

@@ -27,26 +27,32 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
     /// <summary>The peer says which databases have rows. Harper nodes and releases before 0.5.0 do not.</summary>
     public bool ReportsRows { get; set; }
 
+    /// <summary>Asks the owner to call <see cref="EnsureWithheld"/> after a delay.</summary>
+    public Action<DatabaseName, TimeSpan>? RetryAfter { get; init; }
+
     public void Ensure(ReceivingEffect.EnsureElsewhere announced)
     {
         var (name, tables) = (announced.Database, announced.Tables);
         if (!services.Replicated().Includes(name)) return;
         peerActor.Tell(tables.IsDefaultOrEmpty ? new ConnectionProtocol.Withdrawn(name) : new ConnectionProtocol.Announced(name), connection);
-        var catalog = services.Databases.Find(name)?.Engine.Catalog;
-        if (catalog is null && IsOneTooMany(name)) return;
-
-        var filter = services.Receives(peer, catalog is null ? new LocalDatabase(name, []) : LocalDatabase.Of(catalog));
-        if (!_withheld.Keep(name, tables.Where(table => !filter.Allows(table.Table))) && !_toldNotKept)
+        var existing = services.Databases.Find(name);
+        if (!tables.IsEmpty && announced.DropsDoneUpTo is { } done && services.Databases.ReplicatedDrops?.DelayFor(name, done) is { } delay)
         {
-            _toldNotKept = true;
-            log.Warning("{Peer} announces more tables that may not be taken than are remembered; should some of {Database} be wanted later, restart this node then", peer, name);
+            Withhold(announced);
+            RetryAfter?.Invoke(name, delay);
+            return;
         }
 
+        var catalog = existing?.Engine.Catalog;
+        if (catalog is null && !tables.IsEmpty && IsOneTooMany(name)) return;
+
+        var filter = services.Receives(peer, catalog is null ? new LocalDatabase(name, []) : LocalDatabase.Of(catalog));
+        Withhold(announced with { Tables = tables.RemoveAll(table => filter.Allows(table.Table)) });
         var edits = SchemaAnnouncement.Edits(catalog, name, tables.Where(table => filter.Allows(table.Table)));
         var gap = tables.Any(table => filter.Allows(table.Table)) ? GapShownBy(announced) : null;
         if (edits.IsEmpty && gap is null) return;
         _making.Add(name);
-        var making = MakeAsync(name, edits, gap);
+        var making = MakeAsync(name, existing, edits, gap);
         if (services.Databases is DatabaseDirectory directory) making = directory.Discovery.IncludeAsync(making);
         making.PipeTo(connection, success: () => new Made(name, null), failure: error => new Made(name, error.GetBaseException()));
     }
@@ -61,6 +67,15 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
     {
         _making.Remove(made.Database);
         if (made.Error is { } error) log.Warning(error, "Could not make {Database} as {Peer} announces it", made.Database, peer);
+    }
+
+    private void Withhold(ReceivingEffect.EnsureElsewhere announced)
+    {
+        if (_withheld.Keep(announced) || _toldNotKept) return;
+        _toldNotKept = true;
+        log.Warning(
+            "{Peer} announces more tables that may not be taken than are remembered; should some of {Database} be wanted later, restart this node then",
+            peer, announced.Database);
     }
 
     private PositionUpdate? GapShownBy(ReceivingEffect.EnsureElsewhere announced)
@@ -83,9 +98,10 @@ internal sealed class AnnouncedDatabases(ConnectionServices services, NodeName p
         return true;
     }
 
-    private async Task MakeAsync(DatabaseName name, ImmutableArray<SchemaEdit> edits, PositionUpdate? gap)
+    private async Task MakeAsync(DatabaseName name, IDatabaseHandle? existing, ImmutableArray<SchemaEdit> edits, PositionUpdate? gap)
     {
-        var (database, _) = await services.Databases.CreateAsync(name).ConfigureAwait(false);
+        // A database that is being dropped at this moment must not be created again.
+        var database = existing ?? (await services.Databases.CreateAsync(name).ConfigureAwait(false)).Database;
 
         // No client may find the tables before the replica knows that they are incomplete.
         if (gap is not null) await database.CommitAsync(new CommitRequest.Positions([gap])).ConfigureAwait(false);

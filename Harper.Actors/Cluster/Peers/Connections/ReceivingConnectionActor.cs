@@ -85,7 +85,10 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         _connection = connection;
         var settings = services.Settings;
         _shell = new ConnectionShell(services, connection.Peer, connection.Socket);
-        _announced = new AnnouncedDatabases(services, connection.Peer, Self, Context.Parent, _log);
+        _announced = new AnnouncedDatabases(services, connection.Peer, Self, Context.Parent, _log)
+        {
+            RetryAfter = (database, delay) => Timers.StartSingleTimer(database, ConnectionProtocol.PlanMoved.Instance, delay),
+        };
         _backlog = FirstBacklog.Of(connection, services.Self);
         _credit = new ByteCreditMeter(settings.InboundBytes);
         _link = new IncomingLink(connection.Link ?? new PeerLink(), connection.Database.Name, settings.Compression, services.Budget);

@@ -53,6 +53,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
 
     /// <summary>Effects that wait until the stream that was stopped before them can no longer write to the socket.</summary>
     private readonly Queue<SendingEffect> _held = new();
+    private readonly HashSet<DatabaseName> _announced = [];
 
     /// <summary>
     /// A request for a copy of added tables, with the frames behind it, while the stream is being stopped. A copy that is planned before the stream's last
@@ -367,15 +368,29 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     /// <summary>Announces on <c>system</c> the tables that may flow to the peer, of all databases or of one. The peer makes those that it lacks.</summary>
     private void Announce(DatabaseName? only)
     {
-        foreach (var database in _services.Databases.All.OrderBy(each => each.Name.Value, StringComparer.Ordinal))
+        var names = only is { } one ? [one] : _services.Databases.All.Select(database => database.Name);
+        foreach (var name in names.Where(name => !name.IsSystem).OrderBy(name => name.Value, StringComparer.Ordinal))
         {
-            if (database.Name.IsSystem || (only is { } name && database.Name != name)) continue;
-            var catalog = database.Engine.Catalog;
-            var filter = Within(_services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), database);
-            var tables = SchemaAnnouncement.OfDatabase(catalog, filter, _state.Dialect.KnowsOptions, withSchema: !_changes.LacksSchemas);
-            var hasRows = _connection.First.Announcement?.Capabilities.Contains(WireCapabilities.Release5) == true && database.IsSourceOfRows(filter);
-            if (!tables.IsEmpty) Send(new ControlFrame.DbSchema(tables, database.Name) { HasRows = hasRows });
+            var schema = AnnouncementOf(name);
+
+            // An empty announcement takes back an earlier one, which the peer may have kept for later.
+            if (!schema.Tables.IsEmpty) _announced.Add(name);
+            else if (!_announced.Remove(name) || schema.DropsDoneUpTo is null) continue;
+            Send(schema);
         }
+    }
+
+    private ControlFrame.DbSchema AnnouncementOf(DatabaseName name)
+    {
+        var isRelease5 = _connection.First.Announcement?.Capabilities.Contains(WireCapabilities.Release5) == true;
+
+        // The time is read before the catalog, so that the tables of a dropped database never go out with the time of their drop.
+        var empty = new ControlFrame.DbSchema([], name) { DropsDoneUpTo = isRelease5 ? _services.Databases.ReplicatedDrops?.DoneUpTo(name) : null };
+        if (_services.Databases.Find(name) is not { } database) return empty;
+        var catalog = database.Engine.Catalog;
+        var filter = Within(_services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), database);
+        var tables = SchemaAnnouncement.OfDatabase(catalog, filter, _state.Dialect.KnowsOptions, withSchema: !_changes.LacksSchemas);
+        return empty with { Tables = tables, HasRows = isRelease5 && database.IsSourceOfRows(filter) };
     }
 
     private void Send(ControlFrame frame)

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Sessions;
-using Harper.Core.Wire.Control;
 
 namespace Harper.Actors.Peers;
 
@@ -15,28 +14,28 @@ internal sealed class WithheldAnnouncements
     /// <summary>The limit for all databases together. A table counts as one attribute more than it has.</summary>
     public const int MostAttributes = 100_000;
 
-    private readonly Dictionary<DatabaseName, (ImmutableArray<AnnouncedTable> Tables, int Attributes)> _tables = [];
+    private readonly Dictionary<DatabaseName, (ReceivingEffect.EnsureElsewhere Announcement, int Attributes)> _tables = [];
     private int _attributes;
 
     /// <summary>
     /// Keeps the announced tables of a database instead of those that were kept before. False: there is no room, and nothing is kept of this database.
     /// </summary>
-    public bool Keep(DatabaseName database, IEnumerable<AnnouncedTable> tables)
+    public bool Keep(ReceivingEffect.EnsureElsewhere announcement)
     {
+        var (database, kept) = (announcement.Database, announcement.Tables);
         if (_tables.Remove(database, out var before)) _attributes -= before.Attributes;
-        ImmutableArray<AnnouncedTable> kept = [.. tables];
         if (kept.IsEmpty) return true;
         var attributes = kept.Sum(table => 1 + table.Attributes.Length);
         if (_attributes + attributes > MostAttributes) return false;
         _attributes += attributes;
-        _tables.Add(database, (kept, attributes));
+        _tables.Add(database, (announcement, attributes));
         return true;
     }
 
     /// <summary>Returns everything that is kept, and forgets it.</summary>
     public ImmutableArray<ReceivingEffect.EnsureElsewhere> Take()
     {
-        ImmutableArray<ReceivingEffect.EnsureElsewhere> all = [.. _tables.Select(kept => new ReceivingEffect.EnsureElsewhere(kept.Key, kept.Value.Tables))];
+        ImmutableArray<ReceivingEffect.EnsureElsewhere> all = [.. _tables.Values.Select(kept => kept.Announcement)];
         _tables.Clear();
         _attributes = 0;
         return all;

@@ -25,6 +25,9 @@ public abstract record ReceivingEffect
     {
         /// <inheritdoc cref="ControlFrame.DbSchema.HasRows"/>
         internal bool HasRows { get; init; }
+
+        /// <inheritdoc cref="ControlFrame.DbSchema.DropsDoneUpTo"/>
+        internal double? DropsDoneUpTo { get; init; }
     }
 
     /// <summary>To the coordinator: this session is ready for its turn.</summary>

@@ -39,7 +39,8 @@ internal static class ReceivingFrames
     {
         if (schema.Database == step.Context.Database) Ensure(step, schema.Tables);
         // Only sockets for the database system speak of other databases. This is how new databases spread.
-        else if (step.Context.Database.IsSystem) step.Add(new ReceivingEffect.EnsureElsewhere(schema.Database, schema.Tables) { HasRows = schema.HasRows });
+        else if (step.Context.Database.IsSystem)
+            step.Add(new ReceivingEffect.EnsureElsewhere(schema.Database, schema.Tables) { HasRows = schema.HasRows, DropsDoneUpTo = schema.DropsDoneUpTo });
     }
 
     /// <summary>Makes the tables and attributes that are missing here. The edits go through the same queue as the rows that need them.</summary>

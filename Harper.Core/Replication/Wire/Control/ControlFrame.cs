@@ -112,6 +112,9 @@ public abstract record ControlFrame
     {
         /// <summary>The tables have rows, so a node that creates them now is incomplete until it has copied those.</summary>
         internal bool HasRows { get; init; }
+
+        /// <summary>The sender has run or missed all replicated drops of the database up to this time. Null if it does not say.</summary>
+        internal double? DropsDoneUpTo { get; init; }
     }
 
     /// <summary>146, A to D: a piece of a blob's content.</summary>

@@ -43,7 +43,10 @@ internal static class SchemaFrames
         var schema = new DbSchema(tables, database, Opaque(ref reader, ref left));
         if (left == 0 || reader.Next != ControlToken.Boolean) return schema;
         left--;
-        return schema with { HasRows = reader.Boolean("whether the tables have rows") };
+        schema = schema with { HasRows = reader.Boolean("whether the tables have rows") };
+        if (left == 0 || reader.Next != ControlToken.Number) return schema;
+        left--;
+        return schema with { DropsDoneUpTo = reader.Number("the time of the last drop") };
     }
 
     public static ImmutableArray<AnnouncedTable> Tables(ref ControlReader reader)
@@ -75,12 +78,14 @@ internal static class SchemaFrames
 
     public static void Write(ControlWriter to, DbSchema frame)
     {
-        to.Message(ControlCommand.DbSchema, frame.HasRows ? 4 : frame.SetupRequestId.IsEmpty ? 2 : 3);
+        var elements = frame.DropsDoneUpTo is not null ? 5 : frame.HasRows ? 4 : frame.SetupRequestId.IsEmpty ? 2 : 3;
+        to.Message(ControlCommand.DbSchema, elements);
         Write(to, frame.Tables);
         to.Text(frame.Database.Value);
         if (!frame.SetupRequestId.IsEmpty) to.Raw(frame.SetupRequestId.Span);
-        else if (frame.HasRows) to.Undefined();
-        if (frame.HasRows) to.Boolean(true);
+        else if (elements > 3) to.Undefined();
+        if (elements > 3) to.Boolean(frame.HasRows);
+        if (frame.DropsDoneUpTo is { } time) to.Number(time);
     }
 
     public static void Write(ControlWriter to, ImmutableArray<AnnouncedTable> tables)

@@ -18,10 +18,11 @@ internal sealed class LostHubWrites
 
     public void OnRefused(CommitGroup group, NodeName edge, Row? row, List<CopiedChange> changes)
     {
+        var isRecovering = group.Positions.SetBackAt is not null || PeerMarks.HasLostOf(group.Positions, edge);
+        if (!isRecovering) return;
         var newest = changes.Where(copied => copied.Stamp.Origin == group.State.Self && row?.Has(copied.Stamp) != true)
             .Select(copied => copied.Stamp.Version).DefaultIfEmpty().Max();
-        var isRecovering = group.Positions.SetBackAt is not null || PeerMarks.HasLostOf(group.Positions, edge);
-        if (!isRecovering || newest <= _refusedUpTo.GetValueOrDefault(edge)) return;
+        if (newest <= _refusedUpTo.GetValueOrDefault(edge)) return;
         _refusedUpTo[edge] = newest;
         _edgesToCopy.Add(edge);
     }
