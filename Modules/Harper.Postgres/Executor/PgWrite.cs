@@ -40,7 +40,10 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
 
     /// <param name="isAlone">It is the whole transaction. A single step that calls no routines then commits.</param>
     public ValueTask<(PendingRows Pending, PgWritten Answer)> RunAsync(PendingRows pending, bool isAlone, CancellationToken cancellation) =>
-        Restarts.RunAsync(session.Parts, session.Transaction, reason => AttemptAsync(reason, pending, isAlone && !_callsRoutines, cancellation), cancellation);
+        Restarts.RunAsync(
+            session.Parts, session.Transaction, (Write: this, pending, isAlone, cancellation),
+            static (run, reason) => run.Write.AttemptAsync(reason, run.pending, run.isAlone && !run.Write._callsRoutines, run.cancellation),
+            cancellation);
 
     public void Dispose() => Steps?.Dispose();
 

@@ -58,9 +58,14 @@ internal static class Restarts
     private static readonly TimeSpan IndexPause = TimeSpan.FromMilliseconds(250);
 
     /// <param name="attempt">Gets the reason for the restart, or null the first time. A failed attempt must leave nothing but locks.</param>
+    public static ValueTask<T> RunAsync<T>(
+        PgParts parts, PgTransaction transaction, Func<RestartReason?, ValueTask<Attempt<T>>> attempt, CancellationToken cancellation) =>
+        RunAsync(parts, transaction, attempt, static (run, reason) => run(reason), cancellation);
+
+    /// <param name="state">Is passed to each attempt, so that a frequent caller needs no closure.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public static async ValueTask<T> RunAsync<T>(
-        PgParts parts, PgTransaction transaction, Func<RestartReason?, ValueTask<Attempt<T>>> attempt, CancellationToken cancellation)
+    public static async ValueTask<T> RunAsync<TState, T>(
+        PgParts parts, PgTransaction transaction, TState state, Func<TState, RestartReason?, ValueTask<Attempt<T>>> attempt, CancellationToken cancellation)
     {
         var (time, notifications) = (parts.Sql.Time, transaction.PendingNotifications);
         var began = time.GetTimestamp();
@@ -72,7 +77,7 @@ internal static class Restarts
         {
             try
             {
-                (var result, reason) = await attempt(reason).ConfigureAwait(false);
+                (var result, reason) = await attempt(state, reason).ConfigureAwait(false);
                 if (reason is null) return result;
             }
             catch (RestartException restart)
