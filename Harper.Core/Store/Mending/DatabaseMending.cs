@@ -139,7 +139,10 @@ public static class DatabaseMending
         var head = mayLackPositions ? Math.Max(state.Positions.Head, newest) : state.Positions.Head;
         var after = SetBack.AfterDamage(state.Positions with { Head = head }, state.Self, state.NewGuid());
         if (!mayLackPositions) after = SetBack.WithEdgeFilters(after, state.Positions, state.Self);
-        var hasPeers = !state.Positions.PeerIncarnations.IsEmpty || !state.Positions.Cursors.IsEmpty;
+
+        // The end of an earlier repair leaves no incarnations until the peers have connected again.
+        var hasOtherOrigins = after.Seen.Keys.Any(origin => origin != state.Self && !Agreement.AgreedOrigin.Is(origin));
+        var hasPeers = !state.Positions.PeerIncarnations.IsEmpty || !state.Positions.Cursors.IsEmpty || hasOtherOrigins || after.Missing is not null;
         if (needsRows && hasPeers) after = ReplicaTransitions.Mark(after, MissingCause.Repair);
         using var batch = state.Store.CreateBatch();
         Receipts.RemoveAll(batch);
