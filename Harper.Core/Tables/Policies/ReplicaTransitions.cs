@@ -60,7 +60,7 @@ internal static class ReplicaTransitions
     }
 
     /// <param name="tables">This node's tables.</param>
-    public static ReplicationPositions OnCopyEnd(ReplicationPositions positions, CopyCursor copy, IEnumerable<TableDefinition> tables)
+    public static ReplicationPositions OnCopyEnd(ReplicationPositions positions, NodeName self, CopyCursor copy, IEnumerable<TableDefinition> tables)
     {
         var isFromEdge = positions.FilterOfEdge(copy.Source) is not null;
         var isFromHarper = copy.SourceIncarnation == Incarnations.OfOriginal;
@@ -73,7 +73,7 @@ internal static class ReplicaTransitions
 
         // A newcomer that has not heard of any rows yet takes itself for complete.
         var hadRows = missing.Cause == MissingCause.Repair
-            ? !WasEmptyAtRepair(positions)
+            ? !WasEmptyAtRepair(positions, self)
             : missing.Cause == MissingCause.Restore && !positions.Through.IsEmpty;
         var isFromNewcomer = !isFromHarper && copy.Vector.IsEmpty && hadRows;
         if (isFromEdge || isFromNewcomer || copy.SourceLacks != MissingCause.None) return positions with { Missing = missing };
@@ -85,9 +85,10 @@ internal static class ReplicaTransitions
         return left.IsNone ? WithAllRows(healed) : healed with { Missing = missing with { Tables = left } };
     }
 
-    /// <summary>Whether the replica had no write before its repair, and has heard of none since. A peer without rows is then as complete as any.</summary>
-    public static bool WasEmptyAtRepair(ReplicationPositions positions) =>
-        positions is { Missing: { Cause: MissingCause.Repair, Since: 0 }, SetBackAt: null or 0, Through.IsEmpty: true, Seen.IsEmpty: true };
+    /// <summary>Whether the replica had no write before its repair, and has received none since. A peer without rows is then as complete as any.</summary>
+    public static bool WasEmptyAtRepair(ReplicationPositions positions, NodeName self) =>
+        positions is { Missing: { Cause: MissingCause.Repair, Since: 0 }, SetBackAt: null or 0, Seen.IsEmpty: true }
+        && positions.Through.Keys.All(origin => origin == self && !PeerMarks.RecoversOwn(positions, self));
 
     /// <summary>The replica needs no further copy, but still lacks the tables of the copied rows that wait for its clock (rule 8).</summary>
     public static ReplicationPositions OnRowsDeferred(ReplicationPositions positions, MissingRows lacked, IEnumerable<TableName> deferred)

@@ -425,7 +425,7 @@ internal static class CopyResolution
     private static void UpdateMissingRows(CommitGroup group, CopyCursor cursor, IEnumerable<Schema.TableDefinition> tables)
     {
         var lacked = group.Positions.Missing;
-        group.Positions = ReplicaTransitions.OnCopyEnd(group.Positions, cursor, tables);
+        group.Positions = ReplicaTransitions.OnCopyEnd(group.Positions, group.State.Self, cursor, tables);
         DeferredRows.KeepIncomplete(group, lacked);
     }
 
