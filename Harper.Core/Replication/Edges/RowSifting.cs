@@ -109,7 +109,10 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
 
         // An edge that does not get the row as of a Raft commit gets its present state. It then knows that it is ahead, and delays its reads.
         var isDecided = _toEdge && AgreedOrigin.Is(entry.Stamp.Origin);
-        if (isDecided && !stays && note.Kind.HasFlag(RowNoteKind.Superseded) && condition.IsSetBy(change.Value))
+
+        // Before a rollback, this hub may have received the same changes in another order, and sent the row.
+        var mayHaveSent = _toEdge && !was && entry.Stamp.Origin != filter.Edge && entry.Stamp.Version <= plan.AppliedByEdge;
+        if ((isDecided || mayHaveSent) && !stays && note.Kind.HasFlag(RowNoteKind.Superseded) && condition.IsSetBy(change.Value))
             SendPresent(table, change.Key, condition, entry.Stamp);
         if (!logged.IsTaken) return false;
         if (!was && !stays) return !_toEdge && note.Kind.HasFlag(RowNoteKind.Given);
