@@ -8,6 +8,15 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A rolled-back hub received two writes in the other order, and left the row on its edge.
+    [InlineData("602147973:Edges,SmallThresholds,Trim,Purge,Verify,Join,FilterChanges,Partitions,Stalls,Crashes,DiskRollback,CounterRuns,Swarm")]
+    // A new node took an established one for a newcomer, and left out a write that an edge had withheld.
+    [InlineData("602139037:Edges,Trim,Purge,Resync,Verify,Join,FilterChanges,Partitions,Stalls,Crashes,FullDisk,ReadErrors,WithheldWrites,"
+        + "EventualUpdates,Swarm")]
+    // A hub that was empty at its repair reported a loss, and quarantined a later write of its edge.
+    [InlineData("602144630:Edges,SmallThresholds,Trim,Restore,Corruption,Swarm")]
+    // A second repair right after the first did not mark the replica as incomplete.
+    [InlineData("602145523:Eventual,Snapshots,SmallThresholds,Trim,Purge,Partitions,Corruption,Swarm")]
     // A restored hub did not get its write back from an edge whose filter had changed.
     [InlineData("34626538:Eventual,Edges,SmallThresholds,Trim,Purge,Resync,Join,Restore,FilterChanges,Partitions,Stalls,Crashes,ClockJumps,FullDisk,"
         + "DiskRollback,NodeLoss,Swarm")]

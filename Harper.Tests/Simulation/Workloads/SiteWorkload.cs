@@ -57,11 +57,12 @@ internal sealed class SiteWorkload(SimulatedCluster cluster) : Workload(cluster)
         foreach (var node in Nodes.FindAll(node => node.Engine.Catalog.HasLocalLocks))
         {
             var site = SiteOf(node);
-            Cluster.Until("the violation checker is idle", () => site.Counting.IsCompleted && !node.Engine.Catalog.HasIndexBuilds);
+            Cluster.Until(
+                "the violation checker is idle", () => site.Counting.IsCompleted && !node.Engine.Catalog.HasIndexBuilds && node.Replica.ServesAllReads);
             var counting = site.Counting = CountViolationsAsync(node, site.Checker);
             Cluster.Until("the violations are counted", () => counting.IsCompleted);
             var expected = ViolationsInRows(node);
-            if (counting.Result != expected) Assert.Fail($"A node lists other violations than its rows have\n{node}: {counting.Result} for {expected}");
+            if (counting.Result != $"{expected}") Assert.Fail($"A node lists other violations than its rows have\n{node}: {counting.Result} for {expected}");
             if (expected > 0) Cluster.Reach(Branch.ViolationListed);
         }
     }
@@ -70,12 +71,16 @@ internal sealed class SiteWorkload(SimulatedCluster cluster) : Workload(cluster)
         && !((IDatabaseEngine)node.Engine).ReadSequenceRanges().Values
             .Any(values => values.Count > 0 && values.Owner.Incarnation == node.Engine.Positions.Incarnation);
 
-    private static async Task<long?> CountViolationsAsync(SimulatedNode node, ViolationChecker checker)
+    private static async Task<string> CountViolationsAsync(SimulatedNode node, ViolationChecker checker)
     {
         long? count = 0;
         foreach (var table in ViolationChecker.TablesOf(node).ToList())
-            count += await checker.CatchUpAsync(table, default) is null ? await checker.CountAsync(table, default) : null;
-        return count;
+        {
+            if (await checker.CatchUpAsync(table, default) is { } reason) return $"none, because {reason}, at {ReplicationTrace.Text(node)}";
+            count += await checker.CountAsync(table, default);
+        }
+
+        return $"{count}";
     }
 
     private static int ViolationsInRows(SimulatedNode node)
@@ -93,6 +98,6 @@ internal sealed class SiteWorkload(SimulatedCluster cluster) : Workload(cluster)
 
         public Task Reserving { get; set; } = Task.CompletedTask;
 
-        public Task<long?> Counting { get; set; } = Task.FromResult<long?>(null);
+        public Task<string> Counting { get; set; } = Task.FromResult("");
     }
 }

@@ -28,7 +28,9 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
             // No peer confirms anything to a receive-only node, so there a source is established once it has purged with this node's confirmation.
             var isEstablished = group.Positions.Confirmed.ContainsKey(source)
                 || (group.Positions.Confirmed.IsEmpty && copy.Purges is { IsAcknowledged: true, PurgedTo.IsEmpty: false });
-            var isNewMember = copy.Purges is not null && !isEstablished;
+
+            // A source that has applied all of this node's purges has none of the deleted rows, even if it is this node that is new.
+            var isNewMember = copy.Purges is { } purges && !isEstablished && PurgeState.LacksPurged(group.Positions, purges.PurgedTo);
 
             // If this node has inherited its purges, it has no acknowledgement that would prove the source's rollback.
             var isBehind = copy.Purges is not null && PurgeState.LacksPurged(group.Positions, copy.Vector);
