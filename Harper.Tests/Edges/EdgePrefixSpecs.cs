@@ -50,6 +50,20 @@ public sealed class EdgePrefixSpecs
         }
     }
 
+    [Fact]
+    public void A_row_that_has_left_should_not_return_when_the_only_hub_sends_its_changes_again()
+    {
+        var edge = Open(Edge, Hub);
+        var patch = new Change(Table, Key, ChangeKind.Patch, new EncodedRecord(new Shape(["store"]), new byte[] { 1 }));
+        var copy = new CopyCursor(Hub, Guid.NewGuid(), [new(Raft, Now + 1)], Now + 1, null, default, 0, 0, Merging: true);
+        edge.Commit([new CommitRequest.CopyComplete(copy, null)], Now);
+
+        edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [new FilteredChange(new(patch, StampOf(0)), Leaves: false)], null)], Now);
+
+        using var view = edge.OpenView(Now);
+        Assert.False(view.TryRead(view.Catalog.Find(Table)!, Key, out _));
+    }
+
     private static void Follow(DatabaseEngine hub, byte[] stores)
     {
         var edge = Open(Edge, Hub);

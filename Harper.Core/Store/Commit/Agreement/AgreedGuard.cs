@@ -19,11 +19,11 @@ internal sealed class AgreedGuard : WriteGuard
     public override double GraceMs => Eviction.RenewalMs;
 
     /// <summary>
-    /// Whether a slower hub brings a row that the edge has lost since. Decided changes have one order, so the hub that has raised the vector has told all about
-    /// them, and a current read must not see the row again.
+    /// Whether a hub brings a row that the edge has lost since, because it is slower than another or repeats its log after a reconnect. Decided changes
+    /// have one order, so the stream that has raised the vector has told all about them, and a current read must not see the row again.
     /// </summary>
     public static bool HasLeftEdge(CommitGroup group, List<CopiedChange> changes) =>
-        group.Positions is { RowFilters.Count: > 1, Copy: null } positions
+        group.Positions is { Copy: null } positions
         && changes.TrueForAll(each => Agreement.AgreedOrigin.Is(each.Stamp.Origin) && each.Change.Kind is ChangeKind.Put or ChangeKind.Patch
             && each.Stamp.Version <= positions.Through.GetValueOrDefault(each.Stamp.Origin))
         && positions.RowFilters.Keys.All(hub => positions.Taken.GetValueOrDefault(hub)?.Allows(changes[0].Change.Table) != false);
