@@ -824,6 +824,20 @@ public sealed class EdgeRecoverySpecs
         Assert.Equal(1, plan.RowsAfter);
     }
 
+    [Fact]
+    public void A_hub_that_writes_before_it_has_recovered_its_lost_writes_should_ask_every_edge_for_them()
+    {
+        var hub = Open(Hub);
+        hub.Commit([new CommitRequest.Positions([new PositionUpdate.PeerIncarnation(Edge, SessionScenes.Theirs)])], Now);
+        hub.Commit([new CommitRequest.CopyComplete(CopyFrom(Edge), null)], Now);
+        hub.Commit([new CommitRequest.OwnWritesAhead(Now + 10, Other)], Now);
+
+        hub.Commit([new CommitRequest.Local([new LocalWrite(Table, KeyCodec.FromNumber(1), WriteMode.Put, EncodedRecord.Empty)], null)], Now + 20);
+        hub.Commit([new CommitRequest.OwnWritesAhead(Now + 10, Edge)], Now + 20);
+
+        Assert.True(PeerMarks.HasLostOf(hub.Positions, Edge));
+    }
+
     private static ReplicationPositions HubPositions => SessionScenes.WithHistory with { RowFilters = [new(Edge, Filter)] };
 
     private static ImmutableDictionary<NodeName, double> Vector(params (NodeName, double)[] entries) => SessionScenes.Vector(entries);

@@ -33,7 +33,7 @@ internal static class DatabaseLoading
         state.UnreadablePositions = unreadable.Count;
         PositionMending.Mend(state, unreadable);
         RowRecount.Mend(state, unreadable);
-        state.Positions = state.Positions with
+        state.Positions = SetBack.AfterRestart(state.Positions, state.Self) with
         {
             Skipped = (state.Positions.Head, null), UnorderedTo = state.Positions.Head, CopiedUpTo = OriginalCopies.Runs(state.Positions) ? double.PositiveInfinity : 0,
         };

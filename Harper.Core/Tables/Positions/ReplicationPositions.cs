@@ -40,8 +40,8 @@ public sealed record CopyCursor(
     public ImmutableDictionary<NodeName, ImmutableDictionary<TableName, double>> Parts { get; init; } = OriginParts.None;
 
     /// <summary>
-    /// While this copy ran, a peer said that it has changes of this node that are lost here. Rows that came before may lack them. Not stored, because this
-    /// node asks all peers again after a restart.
+    /// While this copy ran, a peer said that it has changes of this node that are lost here. Rows that came before may lack them. Not stored: see
+    /// <see cref="SetBack.AfterRestart"/>.
     /// </summary>
     public bool IsBehindClaim { get; init; }
 

@@ -152,6 +152,27 @@ public static class SetBack
     /// </summary>
     internal static ReplicationPositions AfterHiddenLoss(ReplicationPositions positions) => MarkUnchecked(positions, SourcesOf(positions));
 
+    /// <summary>
+    /// Requires a copy from each edge of a hub whose recovery ends without a copy, by a local write or a timeout (rule 16). Their claims would go unnoticed
+    /// afterwards, and the first copy would no longer count as the first.
+    /// </summary>
+    internal static ReplicationPositions BeforeEarlyEndOfRecovery(ReplicationPositions positions, NodeName self) =>
+        positions.RowFilters.IsEmpty || !PeerMarks.RecoversOwn(positions, self) ? positions : MarkEdgesUnchecked(positions);
+
+    /// <summary>
+    /// After a restart, marks an interrupted copy whose earlier rows cannot have all lost writes. The peer that has claimed them may resume that copy, and
+    /// its claim is no news then.
+    /// </summary>
+    internal static ReplicationPositions AfterRestart(ReplicationPositions positions, NodeName self)
+    {
+        if (positions.Copy is not { IsPartial: false } copy || !PeerMarks.MissesOwn(positions, self)) return positions;
+        var isBehind = copy.Vector.GetValueOrDefault(self) < positions.Floor.GetValueOrDefault(self);
+        return isBehind ? positions with { Copy = copy with { IsBehindClaim = true } } : positions;
+    }
+
+    private static ReplicationPositions MarkEdgesUnchecked(ReplicationPositions positions) =>
+        MarkUnchecked(positions, SourcesOf(positions).Where(peer => positions.FilterOfEdge(peer) is not null));
+
     /// <summary>A source that got this node's writes through a filter has only some of them, whatever its vector says.</summary>
     private static double FullyRecoveredTo(CopyCursor copy, NodeName self) => copy.Covers.ContainsKey(self) ? 0 : copy.Vector.GetValueOrDefault(self);
 

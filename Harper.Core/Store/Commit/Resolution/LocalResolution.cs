@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Harper.Core.Keys;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Residency;
@@ -140,7 +141,8 @@ internal static class LocalResolution
         if (request.Holders is { } wished) RoutingResolution.NoteWish(group, request.Writes, wished);
         changes.KeepMessages(stamp);
         group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), request.User, logged);
-        group.Positions = group.Positions with { Through = group.Positions.Through.SetItem(stamp.Origin, stamp.Version), HasHistory = true };
+        var positions = SetBack.BeforeEarlyEndOfRecovery(group.Positions, stamp.Origin);
+        group.Positions = positions with { Through = positions.Through.SetItem(stamp.Origin, stamp.Version), HasHistory = true };
         var written = new CommitResult.Written(stamp, done.MoveToImmutable(), added) { Unchecked = incomplete?.Unchecked };
         return routed?.Finish(written, changes, logged) ?? written;
     }

@@ -159,6 +159,7 @@ internal static class PositionResolution
     {
         var (self, positions) = (group.State.Self, group.Positions);
         if (!PeerMarks.RecoversOwn(positions, self)) return new CommitResult.Applied(false);
+        positions = SetBack.BeforeEarlyEndOfRecovery(positions, self);
         group.Positions = positions with { Through = positions.Through.SetItem(self, positions.Floor[self]) };
         return new CommitResult.Applied(true);
     }
