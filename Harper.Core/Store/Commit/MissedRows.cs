@@ -28,12 +28,21 @@ internal static class MissedRows
     }
 
     /// <param name="below">Changes from this version on were applied already.</param>
-    public static void TakeUp(CommitGroup group, TableState table, double below = double.PositiveInfinity)
+    /// <param name="wasAbsent">No table had this name until now, so a full copy has skipped these changes. They are logged again for its receiver.</param>
+    public static void TakeUp(CommitGroup group, TableState table, double below = double.PositiveInfinity, bool wasAbsent = false)
     {
+        var logsAgain = wasAbsent && table.Rules.HasEveryKey && !group.Positions.ReceivesFilteredRows;
+        List<LoggedTransaction> repeated = [];
 
         // This start misses none of them, because no position is below the version of its entry (rule 11).
         var first = Math.Max(table.Definition.Began, table.Definition.Declaration?.Life.SwappedAt ?? 0);
-        foreach (var transaction in LoggedAfter(group, Math.BitDecrement(first))) TakeUp(group, table, transaction, below);
+        foreach (var transaction in LoggedAfter(group, Math.BitDecrement(first)))
+        {
+            var applied = TakeUp(group, table, transaction, below);
+            if (logsAgain && !applied.IsEmpty) repeated.Add(transaction with { Changes = applied });
+        }
+
+        foreach (var transaction in repeated) group.Log(transaction.Stamp, RemoteResolution.Unordered, transaction.User, transaction.Changes);
     }
 
     /// <summary>The transactions after a position of the log, including those of this group.</summary>
@@ -51,15 +60,20 @@ internal static class MissedRows
         foreach (var transaction in group.Logged) yield return group.WithoutWithdrawn(transaction);
     }
 
-    private static void TakeUp(CommitGroup group, TableState table, LoggedTransaction transaction, double below)
+    /// <summary>Returns the changes that have had an effect.</summary>
+    private static ImmutableArray<LoggedChange> TakeUp(CommitGroup group, TableState table, LoggedTransaction transaction, double below)
     {
-        if (transaction.Stamp.Version < table.Definition.Began || transaction.Stamp.Version >= below) return;
+        if (transaction.Stamp.Version < table.Definition.Began || transaction.Stamp.Version >= below) return [];
         ImmutableArray<string>.Builder? added = null;
+        ImmutableArray<LoggedChange>.Builder? applied = null;
         foreach (var logged in transaction.Changes)
         {
             if (logged.Change.Table != table.Name || !logged.IsApplied || logged.Held != HeldKind.None) continue;
             DynamicAttributes.Add(group, table, logged.Change, ref added);
-            group.Apply(group.Find(table, logged.Change.Key), logged.Change, transaction.Stamp);
+            if (!group.Apply(group.Find(table, logged.Change.Key), logged.Change, transaction.Stamp)) continue;
+            (applied ??= ImmutableArray.CreateBuilder<LoggedChange>()).Add(logged);
         }
+
+        return applied?.DrainToImmutable() ?? [];
     }
 }

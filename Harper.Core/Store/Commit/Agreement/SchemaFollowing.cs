@@ -217,7 +217,7 @@ internal static class SchemaFollowing
         foreach (var (change, stamp) in early ?? []) group.Apply(group.Find(table, change.Key), change, stamp);
 
         // A node that was away has written to the earlier life meanwhile, and the others take those writes for the new one.
-        if (hadName) MissedRows.TakeUp(group, table);
+        if (hadName) MissedRows.TakeUp(group, table, wasAbsent: earlier is null);
     }
 
     /// <param name="earlier">The table as a schema file may have exported it; null: as it is.</param>
