@@ -385,6 +385,52 @@ public sealed class EdgeLocalWriteSpecs
         Assert.Equal(expected, given.Select(each => each.Stamp));
     }
 
+    [Fact]
+    public void A_copy_should_bring_a_logged_write_that_its_row_has_lost_by_leaving_and_entering_again()
+    {
+        Update(new PositionUpdate.Given(Hub, TableFilter.All));
+        Receive(Now - 100, ChangeKind.Put, Order(open: 1));
+        var written = Write([7]);
+        Remove(byCopy: false);
+        Bring(new CopiedChange(new Change(Table, Key, ChangeKind.Put, Order(open: 1)), new Stamp(Now - 100, Hub)));
+
+        using var view = _edge.OpenView(Now + 100);
+        var given = new FilteredCopy(Filter, Edge).GivenAway(view, _edge.ReadLog(0, int.MaxValue), TableFilter.All);
+
+        Assert.Equal(written, Assert.Single(given).Stamp);
+    }
+
+    [Fact]
+    public void An_edge_should_not_send_a_put_of_its_hub_without_the_values_that_it_has_overwritten()
+    {
+        Update(new PositionUpdate.Given(Hub, TableFilter.All));
+        Receive(Now - 100, ChangeKind.Put, Order(open: 0));
+        var withheld = Write([7]);
+        Receive(Now + 10, ChangeKind.Patch, Value("open", [1]));
+        Write([1], "store");
+
+        var sent = Sent();
+
+        Assert.Contains(sent, each => each.Stamp == withheld);
+        Assert.DoesNotContain(sent, each => each.Change.Kind == ChangeKind.Put);
+    }
+
+    [Theory]
+    [InlineData(Now - 200, "open=1 store=1")]
+    [InlineData(Now - 100, "")]
+    public void The_copy_of_a_recovering_hub_should_not_remove_a_write_that_this_hub_may_have_lost(double intactUpTo, string expected)
+    {
+        Receive(Now - 100, ChangeKind.Put, Order(open: 1));
+        var sweep = new RowSweep(new RowRange(Table, null, null, Ends: true), [new(Hub, Now - 100)], Now, IsGiven: true, [])
+        {
+            HubIntactUpTo = new Stamp(intactUpTo, Hub),
+        };
+
+        _edge.Commit([new CommitRequest.FilteredRows(Filter, Hub, [], sweep)], Now);
+
+        Assert.Equal(expected, Text());
+    }
+
     private static DatabaseEngine Open(NodeName self, NodeName peer)
     {
         var engine = DatabaseEngine.Open(new MemoryStore(), DatabaseName.Data, self, EngineSettings.Default, Now - 1000, Guid.NewGuid);

@@ -51,7 +51,10 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         from replacing in Replacement(table, change.Key, row, transaction.Stamp)
         select replacing;
 
-    /// <summary>The changes by which an edge has given rows away, as far as no row of its copy shows them. The copy's vector passes over them.</summary>
+    /// <summary>
+    /// The logged writes of an edge that no row of its copy shows, because the row has left the filter, or has left and come back without them.
+    /// The copy's vector passes over them.
+    /// </summary>
     public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied) =>
         from entry in stretch.Transactions
         from logged in entry.Changes
@@ -60,7 +63,8 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         where table is not null
         let row = view.ReadRow(table, logged.Change.Key)
         let isCopied = filter.Up.GetValueOrDefault(table.Name)?.Matches(row) ?? row is not null
-        where !isCopied && GivenTo(view, table, logged.Change.Key, row) is null
+        let bringsRow = isCopied || GivenTo(view, table, logged.Change.Key, row) is not null
+        where !bringsRow || RowSifting.Lacks(table, row!, logged.Change, entry.Stamp)
         select (logged, entry.Stamp);
 
     /// <summary>The hub's own writes that an edge still defers. No row of the copy shows them, and the hub may have lost them (rule 16).</summary>

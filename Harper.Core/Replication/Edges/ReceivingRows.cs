@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Records;
 using Harper.Core.Sessions;
 using Harper.Core.Transactions;
 using Harper.Core.Wire.Data;
@@ -38,6 +39,7 @@ internal static class ReceivingRows
                 swept, cursor.Vector, step.State.Passing.WholeUpTo(context.Self, swept.Table), step.Copying.Given.Allows(swept.Table), receipts.ToImmutable())
             {
                 Received = step.State.Passing.Through ?? [],
+                HubIntactUpTo = cursor.Purges is { IsStale: true } stale ? new Stamp(stale.PurgedTo.GetValueOrDefault(context.Peer), context.Peer) : null,
             }
             : null;
         var request = new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep)

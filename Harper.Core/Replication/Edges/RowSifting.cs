@@ -159,8 +159,12 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     {
         if (row is null or { IsGoneHere: true }) return true;
         AddRow(table, change.Key, row, upTo: condition.Matches(row) ? null : condition.DecidedBy(row));
-        return !row.Has(stamp) && !CounterWatermarks.Covers(row, stamp) && RowMerge.Apply(row, change, stamp, ExpiryRule.Of(table)).Changed;
+        return Lacks(table, row, change, stamp);
     }
+
+    /// <summary>Whether a row neither contains a change nor has overwritten it.</summary>
+    public static bool Lacks(TableDefinition table, Row row, in Change change, Stamp stamp) =>
+        !row.Has(stamp) && !CounterWatermarks.Covers(row, stamp) && RowMerge.Apply(row, change, stamp, ExpiryRule.Of(table)).Changed;
 
     private void SendPresent(TableDefinition table, RecordKey key, RowCondition condition, Stamp stamp)
     {
@@ -210,8 +214,13 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
 
     private void AddRow(TableDefinition table, RecordKey key, Row row, Stamp? upTo = null)
     {
-        foreach (var (change, stamp) in CounterWatermarks.ChangesOf(table.Name, key, row).Where(each => !(each.Stamp > upTo)))
+        // The put lacks the values that later writes have overwritten, and the hub may never take those writes. It would then ignore the complete put.
+        var omitsPut = row.Base.Origin != self && upTo is not null && row.Patched.Any(patched => patched.Stamp.Origin == self && patched.Stamp > upTo);
+        foreach (var (change, stamp) in CounterWatermarks.ChangesOf(table.Name, key, row))
+        {
+            if (stamp > upTo || (omitsPut && change.Kind == ChangeKind.Put)) continue;
             Add(new LoggedChange(change, IsStub: false, BlobValue.Files(change.Value) is null ? HeldKind.None : HeldKind.WithBlobs), stamp);
+        }
 
         // The row was read with its present columns. An empty patch changes nothing, but makes the edge's reads wait for that schema.
         if (_laterDdl is { } altered && altered > row.Latest) Add(EmptyPatchOf(table.Name, key), altered);

@@ -43,6 +43,14 @@ internal static class EdgeSweep
             }
 
             if (isAhead && request.Filter.Down[range.Table].Matches(current)) continue;
+            if (current.Stamps.Any(sweep.MayBeLostByHub))
+            {
+                // A hub that recovers its writes sends its tables again, but one that gives up does not.
+                var isAwaited = current.Stamps.Any(stamp => stamp.Origin == request.Via && stamp.Version > sweep.Received.GetValueOrDefault(request.Via));
+                if (isAwaited) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
+                continue;
+            }
+
             var receipt = sweep.Receipts.GetValueOrDefault(key);
             if (GivenMarks.HasLocalWrite(group, row, request, receipt)) continue;
             if (GivenMarks.AwaitsStream(group, row, receipt, sweep.Vector.GetValueOrDefault(group.State.Self))) continue;
@@ -125,7 +133,8 @@ internal static class EdgeSweep
             changed++;
 
             // The hub's vector also passes over writes that this edge has kept to itself.
-            bool WasDeleted(Stamp stamp) => stamp < oldest && stamp.Origin != group.State.Self && stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin);
+            bool WasDeleted(Stamp stamp) => stamp < oldest && stamp.Origin != group.State.Self && !sweep.MayBeLostByHub(stamp)
+                && stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin);
         }
 
         return changed;

@@ -20,6 +20,12 @@ internal sealed record RowSweep(
     /// <summary>The hub's vector including the changes that wait in its quarantine for their time.</summary>
     public ImmutableDictionary<NodeName, double> Received { get; init; } = [];
 
+    /// <summary>The hub may have lost its own writes above this stamp, although its vector covers them. Null: it is not recovering any.</summary>
+    public Stamp? HubIntactUpTo { get; init; }
+
+    /// <summary>The edge may have the last copy of such a change, so its absence on the hub says nothing.</summary>
+    public bool MayBeLostByHub(Stamp stamp) => stamp.Origin == HubIntactUpTo?.Origin && stamp > HubIntactUpTo;
+
     /// <summary>The hub cannot say yet what has become of a row with this change.</summary>
     public bool IsDeferred(Stamp stamp) => stamp.Version > Vector.GetValueOrDefault(stamp.Origin) && stamp.Version <= Received.GetValueOrDefault(stamp.Origin);
 }
