@@ -8,6 +8,18 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A restored node crashed while it resumed a copy, and forgot that the source had its lost writes in the earlier rows.
+    [InlineData("398335129:Eventual,SmallThresholds,Trim,Purge,Verify,Join,Drain,Restore,Partitions,Stalls,Crashes,ReadErrors,NodeLoss,Swarm")]
+    // A node copied the database between a DROP TABLE and a CREATE TABLE, and missed a row that counted for the new table.
+    [InlineData("398344156:EventualDdl,SmallThresholds,Join,Stalls,ClockJumps,Swarm")]
+    // A rolled-back hub wrote before its first copy, and then asked only one of its edges for its lost writes.
+    [InlineData("193953021:Edges,Snapshots,Trim,Purge,Partitions,Crashes,DiskRollback,Sql,Swarm,Publications")]
+    // A hub sent its log again, and an old patch brought a strongly consistent row back to its edge.
+    [InlineData("193953524:Ddl,Edges,DeferredSync,Crashes,WithheldWrites,RaftLogs,Swarm")]
+    // A lagging hub got another hub's put from an edge, without a value that the edge had overwritten.
+    [InlineData("193949961:Edges,SmallThresholds,Trim,Resync,FilterChanges,ClockJumps,WithheldWrites,Swarm")]
+    // An edge's copy left out a logged write, whose row a hub had replaced.
+    [InlineData("193944838:Eventual,Edges,Trim,Purge,Crashes,CounterRuns,WithheldWrites,Swarm")]
     // A rolled-back hub received two writes in the other order, and left the row on its edge.
     [InlineData("602147973:Edges,SmallThresholds,Trim,Purge,Verify,Join,FilterChanges,Partitions,Stalls,Crashes,DiskRollback,CounterRuns,Swarm")]
     // A new node took an established one for a newcomer, and left out a write that an edge had withheld.

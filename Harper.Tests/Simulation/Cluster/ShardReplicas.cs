@@ -117,6 +117,10 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     {
         foreach (var holder in Nodes.Select(HolderOf))
             for (var job = 0; job < holder?.Jobs; job++) holder.Work(job);
+
+        // A node that is cut off for long makes itself the only replica.
+        if (MayReportLoss || !Cluster.FileLosses.Any()) return;
+        MayReportLoss = Nodes.Any(node => Cluster.FileLosses.Contains(node.Self) && HolderOf(node)?.Table.Routed.Routing?.Layout.Nodes.Length == 1);
     }
 
     public override string? FindDifference()

@@ -148,6 +148,9 @@ internal sealed class EdgeWorkload : Workload
     {
         if (AnyWriter(Table) is not { } node) return null;
         node.CommitAll();
+
+        // A full disk may have kept the edge from storing its new filter.
+        if (node.Role == NodeRole.Edge && node.Engine.Positions.RowFilters.Values.Any(stored => !stored.Equals(node.Filter))) StoreFilter(node);
         var own = _stores.GetValueOrDefault(node)?[^1];
         List<ClientWrite> writes = [];
         foreach (var number in SomeKeys(own is null ? _sharedKeys + _secretKeys : _sharedKeys))
