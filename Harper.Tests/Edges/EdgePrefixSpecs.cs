@@ -10,6 +10,7 @@ using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.Storage.Memory;
+using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 using Xunit;
@@ -62,6 +63,32 @@ public sealed class EdgePrefixSpecs
 
         using var view = edge.OpenView(Now);
         Assert.False(view.TryRead(view.Catalog.Find(Table)!, Key, out _));
+    }
+
+    [Fact]
+    public void A_key_that_was_missed_in_a_dropped_table_should_not_hide_the_changes_of_the_next_table()
+    {
+        var hub = Open(Hub, Edge);
+        var plan = new SendPlan(0, [], ByVersion: true, OnlyStarts: false, [], Ends: [], TableFilter.All) { Rows = Filter, RowsAfter = 0 };
+        var sifting = new RowSifting(Filter, plan, Hub, static (_, _) => null);
+        var (other, own) = (Commit(0, ChangeKind.Put, store: 0), Commit(1, ChangeKind.Patch, store: 1));
+        Assert.Empty(Sent(other).Concat(Sent(own)));
+
+        Commit(2, ChangeKind.Delete, store: 0);
+        var (created, updated) = (Commit(3, ChangeKind.Put, store: 1), Commit(4, ChangeKind.Patch, store: 1));
+
+        Assert.Equal([ChangeKind.Put, ChangeKind.Patch], Sent(created).Concat(Sent(updated)).Select(logged => logged.Change.Kind));
+
+        ImmutableArray<LoggedChange> Sent(LoggedTransaction entry) =>
+            sifting.Keep(entry, entry.Changes, hub.Catalog, ImmutableArray.CreateBuilder<LoggedTransaction>());
+
+        LoggedTransaction Commit(int commit, ChangeKind kind, byte store)
+        {
+            var value = kind == ChangeKind.Delete ? EncodedRecord.Empty : new EncodedRecord(new Shape(["store"]), new[] { store });
+            var transaction = new Transaction(StampOf(commit), null, [new Change(Table, Key, kind, value)]);
+            hub.Commit([new CommitRequest.Remote(transaction, 0, Leader, false, null)], Now);
+            return hub.ReadLog(0, int.MaxValue).Transactions[^1];
+        }
     }
 
     private static void Follow(DatabaseEngine hub, byte[] stores)

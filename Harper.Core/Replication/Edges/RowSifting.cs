@@ -116,6 +116,9 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
             SendPresent(table, change.Key, condition, entry.Stamp);
         if (!logged.IsTaken) return false;
         if (!was && !stays) return !_toEdge && note.Kind.HasFlag(RowNoteKind.Given);
+
+        // The key may have been missed in a table that was dropped or truncated since.
+        if (!was && _missed.Count > 0) _missed.Remove((table.Name, change.Key));
         if (!was) return note.Kind.HasFlag(RowNoteKind.Whole) || Enter(table, logged, condition, entry.Stamp);
         var isMissed = _missed.Count > 0 && (stays ? _missed.Contains((table.Name, change.Key)) : _missed.Remove((table.Name, change.Key)));
         if (!isMissed && note.Kind.HasFlag(RowNoteKind.FollowsUnsent) && read(table, change.Key) is { IsGoneHere: false } whole)
