@@ -120,20 +120,24 @@ internal static class EdgeSweep
     /// <summary>A row that consists of patches on the hub has lost its older values to a delete whose tombstone is purged (rule 2).</summary>
     private static long RemoveDeletedValues(CommitGroup group, TableState table, CommitRequest.FilteredRows request, RowSweep sweep)
     {
-        var changed = 0L;
+        var (changed, self) = (0L, group.State.Self);
+
+        // The hub's vector also passes over writes that this edge has kept to itself.
+        var sendsAll = sweep.IsGiven && !request.Filter.SendsLess(table.Name) && !request.Withheld.Allows(table.Name);
+        var ownUpTo = sendsAll && !PeerMarks.RecoversOwn(group.Positions, self) ? sweep.TakenUpTo : 0;
         var firstOfRows = request.Changes.Where(each => !each.Leaves).Select(each => each.Copied).DistinctBy(copied => copied.Change.Key);
         foreach (var (first, oldest) in firstOfRows.Where(copied => copied.Change.Kind == ChangeKind.Patch))
         {
             if (EdgeResolution.IsOfSpreadTable(group, first)) break;
-            if (group.Find(table, first.Key) is not { Current: { Alive: true } current } row || !WasDeleted(current.Base)) continue;
+            if (group.Find(table, first.Key) is not { Current: { Alive: true } current } row) continue;
+            if (current.Base.Origin == self || !WasDeleted(current.Base) || HasWriteBelowLostOnes(group, request, current, receipt: 0)) continue;
             RepairedRows.QuarantineIfLostByHub(group, request, sweep, row, WasDeleted);
             var kept = RowChanges.Of(table.Name, row.Key, current).Where(each => !WasDeleted(each.Stamp));
             group.Replace(row, kept.Aggregate((Row?)null, (rest, each) => RowMerge.Apply(rest, each.Change, each.Stamp, table.Expiry).Row));
             group.State.NoteUnlogged(table.Name);
             changed++;
 
-            // The hub's vector also passes over writes that this edge has kept to itself.
-            bool WasDeleted(Stamp stamp) => stamp < oldest && stamp.Origin != group.State.Self && !sweep.MayBeLostByHub(stamp)
+            bool WasDeleted(Stamp stamp) => stamp < oldest && (stamp.Origin != self || stamp.Version <= ownUpTo) && !sweep.MayBeLostByHub(stamp)
                 && stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin);
         }
 

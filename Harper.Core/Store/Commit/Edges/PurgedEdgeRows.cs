@@ -32,6 +32,7 @@ internal static class PurgedEdgeRows
     {
         var (first, edge) = (changes[0].Change, filter.Edge);
         var row = group.Find(group.State.FindRows(first.Table)!, first.Key);
+        var cameFromHub = changes[0] is { Change.Kind: ChangeKind.Put } put && put.Stamp.Origin != edge;
         changes.RemoveAll(copied => copied.Stamp.Origin != edge && purged.WouldResurrect(row, copied));
 
         // The edge's own old writes may be ones that it has kept to itself, under another filter or before the row became its own.
@@ -40,8 +41,14 @@ internal static class PurgedEdgeRows
         if (old.Count < changes.Count)
         {
             // The edge has written to the row since its rollback. The older writes were sent if they had matched the filter by themselves.
-            var wereSent = isSameFilter && filter.ConditionOf(first.Table, toEdge: false)?.Matches(EdgeResolution.Merged(row.Table, null, old)) != false;
-            if (wereSent) changes.RemoveAll(copied => purged.WouldResurrect(row, copied));
+            // So were those to a row from a hub, unless the edge sends less than it receives or had moved the row out.
+            var standing = filter.ConditionOf(first.Table, toEdge: false)?.StandingOf(EdgeResolution.Merged(row.Table, null, old)) ?? Standing.Own;
+            var wereSent = standing == Standing.Own || (standing == Standing.Unknown && cameFromHub && !filter.SendsLess(first.Table));
+            if (!isSameFilter || !wereSent) return;
+            changes.RemoveAll(copied => purged.WouldResurrect(row, copied));
+
+            // The edge must lose those writes too.
+            EdgeResolution.LogRefusal(group, old[^1]);
             return;
         }
 
