@@ -254,7 +254,9 @@ internal static class CopyResolution
         // The rows have changes of this node that no stored position covers. Peers may miss them too (rule 16).
         if (newest.TryGetValue(group.State.Self, out var own) && own > PeerMarks.Known(group.Positions, group.State.Self))
         {
-            PositionResolution.Raise(group, new CommitRequest.OwnWritesAhead(own, null) { Claimant = source });
+            // A source that has received them during its copy has sent the earlier rows without them.
+            var isLateAtSource = copy is { IsPartial: false, EdgeVector: null } && !fromOriginal && own > copy.Vector.GetValueOrDefault(group.State.Self);
+            PositionResolution.Raise(group, new CommitRequest.OwnWritesAhead(own, isLateAtSource ? source : null) { Claimant = source });
             if (compared is not null) PositionResolution.TakeBack(group);
         }
 
