@@ -10,6 +10,9 @@ public static class PeerMarks
     {
         var through = positions.Through.GetValueOrDefault(peer);
         var copied = positions.Copy?.Vector.GetValueOrDefault(peer) ?? 0;
+
+        // If the source of a copy has lost what this node still waits for, only its recovery ends that wait.
+        if (positions.Rest is { } rest && rest.Source == peer) copied = Math.Max(copied, rest.Vector.GetValueOrDefault(peer));
         return Math.Max(Math.Max(through, copied), positions.Seen.GetValueOrDefault(peer)) is var mark && mark > 0 ? mark : null;
     }
 
