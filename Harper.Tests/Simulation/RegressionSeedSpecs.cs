@@ -8,6 +8,15 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A replica waited forever for a write that the source of its copy had lost in a rollback.
+    [InlineData("658439525:Expiry,SmallThresholds,Trim,Purge,Resync,Join,Drain,Partitions,Stalls,Crashes,ReadErrors,Corruption,DiskRollback,CounterRuns,"
+        + "Swarm")]
+    // A restored edge wrote to a purged row, and its copy brought back its older write too.
+    [InlineData("658437459:Eventual,Edges,ColdStart,Snapshots,AsyncDurability,Trim,Purge,Verify,Drain,Restore,Partitions,Stalls,ReadErrors,Corruption,Swarm")]
+    // The source of a copy received a lost write of the restored node after it had read some of its rows.
+    [InlineData("658436518:Eventual,ColdStart,Snapshots,SmallThresholds,Join,Restore,Swarm")]
+    // A hub withheld the changes of a row whose key its edge had missed in a dropped table of the same name.
+    [InlineData("658434909:Ddl,Edges,Snapshots,FilterChanges,Swarm")]
     // A restored node crashed while it resumed a copy, and forgot that the source had its lost writes in the earlier rows.
     [InlineData("398335129:Eventual,SmallThresholds,Trim,Purge,Verify,Join,Drain,Restore,Partitions,Stalls,Crashes,ReadErrors,NodeLoss,Swarm")]
     // A node copied the database between a DROP TABLE and a CREATE TABLE, and missed a row that counted for the new table.

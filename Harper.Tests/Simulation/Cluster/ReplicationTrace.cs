@@ -51,7 +51,8 @@ internal static class ReplicationTrace
         {
             SchemaEdit.EnsureTable announced =>
                 $"announced {announced.Table.Name} of {announced.Table.Born - Start:0.###}, which began at {announced.Table.Began - Start:0.###}",
-            SchemaEdit.Route { Routing: { } routing } => $"{routing.Mode} under {routing.Layout.Id % 1000} {routing.Layout.Rule.Json}",
+            SchemaEdit.Route { Routing: { Layout: var layout } routing } =>
+                $"{routing.Mode} under {layout.Id % 1000} {layout.Rule.Json} on {string.Join(' ', layout.Nodes.Select(node => node.Name))} {routing.Loss}",
             _ => edit.GetType().Name,
         })),
         CommitRequest.Positions positions => string.Join(", ", positions.Updates),

@@ -86,6 +86,9 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
         MayReportLoss |= Nodes.Where(other => absent.Contains(other.Self))
             .SelectMany(other => HolderOf(other)?.Table.Routed.Routing?.Relied ?? [])
             .Any(layout => !layout.IsCoveredBy(replica => !Drained.Contains(replica.Name)));
+
+        // So does a node that is about to store its first layout with a new member, which has drained since its last report.
+        MayReportLoss |= !node.IsEstablished && Nodes.Exists(other => other.HasCommits);
         return true;
     }
 
