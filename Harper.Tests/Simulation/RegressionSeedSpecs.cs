@@ -8,6 +8,8 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A hub got a withheld increment from the copy of another hub, and kept it from its other peers.
+    [InlineData("402460767:Edges,Chains,DeferredSync,SmallThresholds,Resync,CounterRuns,WithheldWrites,Swarm")]
     // A replica waited forever for a write that the source of its copy had lost in a rollback.
     [InlineData("658439525:Expiry,SmallThresholds,Trim,Purge,Resync,Join,Drain,Partitions,Stalls,Crashes,ReadErrors,Corruption,DiskRollback,CounterRuns,"
         + "Swarm")]

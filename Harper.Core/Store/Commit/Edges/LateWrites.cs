@@ -53,7 +53,10 @@ internal static class LateWrites
         if (!MayBeOfEdge(group, row, stamp.Origin))
             return wasPassed && stamp.Origin != group.State.Self && group.Watched(row.Table.Name).IsDefault && MayRelay(group, stamp.Origin);
         var isAheadOfCopy = stamp.Version > copy.Vector.GetValueOrDefault(stamp.Origin, double.PositiveInfinity) && positions.HasHistory;
-        return (wasPassed || isAheadOfCopy) && positions.RowFilters.IsEmpty;
+        if (positions.RowFilters.IsEmpty) return wasPassed || isAheadOfCopy;
+
+        // A hub logs every copied change, but its peers get no copied increment that their vectors cover.
+        return wasPassed && positions.FilterOfEdge(stamp.Origin)?.SendsLess(row.Table.Name) == true && HasExactWatermarks(group, row);
     }
 
     /// <summary>
