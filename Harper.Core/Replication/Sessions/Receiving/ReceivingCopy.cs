@@ -83,7 +83,10 @@ internal static class ReceivingCopy
             && step.Copying.Resumes.Table is not null;
         step.CopyBegins();
         step.Copying = step.Copying with { Confirms = mayHaveOtherStart ? null : cursor.StartPosition };
-        step.Copying = step.Copying with { Stage = CopyStage.Running, Cursor = cursor, LastRow = null, Resumes = null, Measure = measure, Snapshot = null };
+        step.Copying = step.Copying with { Stage = CopyStage.Running, Cursor = cursor, LastRow = null, Measure = measure, Snapshot = null };
+
+        // When the request is narrowed, the source starts again from where it has resumed, and not from the first row.
+        if (start?.StartTime != step.Copying.Resumes?.StartPosition || start?.Source is null) step.Copying = step.Copying with { Resumes = null };
         if (vector.TryGetValue(context.Self, out var own) && own > PeerMarks.Known(moment.Positions, context.Self))
             step.Apply(new CommitRequest.OwnWritesAhead(own, context.Peer), null);
         var floor = context.IsFromEdge || context.IsFromLeaf ? null : start?.Source?.Floor;
