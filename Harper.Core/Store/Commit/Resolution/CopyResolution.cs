@@ -381,7 +381,9 @@ internal static class CopyResolution
         var late = !isBehind && PeerMarks.HasLostOf(group.Positions, cursor.Source) && !PeerMarks.RecoversOwn(group.Positions, self);
         var positions = group.Positions with { Copy = null, HasHistory = true, ForkedAt = group.Positions.ForkedAt.Remove(cursor.Source) };
         foreach (var (origin, version) in cursor.Vector) positions = Raise(group, Covering(group, positions, cursor, origin, version), origin, version);
-        if (!isBehind) positions = PurgeState.Inherit(positions, cursor);
+
+        // Lost writes that are still to come back must not count as purged.
+        positions = PurgeState.Inherit(positions, isBehind ? cursor with { Vector = cursor.Vector.Remove(self) } : cursor);
 
         // An original states the position of its own log, and nothing about other origins.
         var isOriginal = cursor.SourceIncarnation == Incarnations.OfOriginal;
