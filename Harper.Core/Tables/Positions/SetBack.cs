@@ -136,8 +136,8 @@ public static class SetBack
             && before.Through.GetValueOrDefault(self) > restoredAt;
         if (!asksEdges && !hidesClaims) return positions;
 
-        // If another claimant is still to be copied, only edges can have more than it.
-        var marksAll = isShort && !PeerMarks.MissesOwn(positions, self);
+        // If another claimant is still to be copied, only edges can have more than it. After a repair, no later claim would show that it had less.
+        var marksAll = isShort && (!PeerMarks.MissesOwn(positions, self) || before.Missing?.Cause == MissingCause.Repair);
         var marked = SourcesOf(before)
             .Where(peer => peer != copy.Source)
             .Where(peer => (asksEdges && positions.FilterOfEdge(peer) is not null)

@@ -82,7 +82,9 @@ internal static class QuarantineResolution
             return new CommitResult.Applied(false);
 
         // The source still defers a write of this node, which matters only if this node has lost writes (rule 16).
-        if (origin == group.State.Self && entry.ReleaseAt is not null && !PeerMarks.MissesOwn(group.Positions, origin)) return new CommitResult.Applied(false);
+        var isAskedForLost = group.Positions.PeerIncarnations.GetValueOrDefault(request.Via) == Incarnations.Unchecked;
+        var mayLack = isAskedForLost || PeerMarks.MissesOwn(group.Positions, origin);
+        if (origin == group.State.Self && entry.ReleaseAt is not null && !mayLack) return new CommitResult.Applied(false);
 
         // Every copy repeats all entries of its source. Those that are here already need no room, and would stop each further copy until they are due.
         var place = isCopied && entry.Transaction.Changes is [var row, ..] ? PlaceOf(row) : PlaceBesideOthers(group, entry.Transaction);
@@ -265,11 +267,11 @@ internal static class QuarantineResolution
     {
         var transaction = group.State.HasBorders ? BorderGuard.Sift(group, stored.Entry.Transaction) : stored.Entry.Transaction;
         Edges.HubFollowing.OnReleased(group, transaction);
+        transaction = Edges.EdgeResolution.WithoutRemovedRows(group, stored.Entry.Via, transaction);
         if (!stored.Copied)
         {
             // The vector passed the transaction when it was deferred. If a repair has reset the vector since, the earlier changes may be missing.
             var isInVector = transaction.Stamp.Version <= group.Positions.Through.GetValueOrDefault(transaction.Stamp.Origin);
-            transaction = Edges.EdgeResolution.WithoutRemovedRows(group, stored.Entry.Via, transaction);
             RemoteResolution.Apply(group, transaction, isInVector ? stored.Previous : RemoteResolution.Unordered);
             return;
         }
