@@ -49,8 +49,9 @@ internal static class CopyRemainders
     public static bool AwaitsRaft(ReplicationPositions positions, CopyRest rest) =>
         AgreedOrigin.LatestIn(positions.Through) < Math.Min(AgreedOrigin.LatestIn(positions.Seen), AgreedOrigin.LatestIn(rest.Vector));
 
+    /// <summary>A source whose log is empty leaves nothing to wait for.</summary>
     private static CopyRest? Unreached(CopyRest? rest, ReplicationPositions positions, NodeName self) =>
-        rest is null || rest.IsReachedBy(positions.Through, self) ? null : rest;
+        rest is null or { Head: 0, Vector.IsEmpty: true } || rest.IsReachedBy(positions.Through, self) ? null : rest;
 
     private static CopyRest Including(CopyRest rest, CopyRest? other)
     {
