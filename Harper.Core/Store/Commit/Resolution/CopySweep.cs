@@ -172,7 +172,7 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
             // The group holds every row that it is asked for, so rows that stay are judged without it.
             var stored = RowCodec.Read(rows.Value.ToArray(), table.Shapes);
             known ??= VectorOf(table.Name);
-            if (stored.Latest.Version < completeFrom || !stored.Stamps.Any(stamp => Covers(known, stamp))) continue;
+            if (stored.IsGoneHere || stored.Latest.Version < completeFrom || !stored.Stamps.Any(stamp => Covers(known, stamp))) continue;
             var row = group.Find(table, new RecordKey(rows.Key[StoreKeys.TablePrefix..].ToArray()));
             if (!WasDeleted(row.Current, known))
             {
@@ -183,7 +183,10 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
             // The delete belongs to a Raft commit that this replica lacks, so reads must wait for that.
             var origin = row.Current!.Latest.Origin;
             if (Agreement.AgreedOrigin.Is(origin)) RemoteResolution.Saw(group, new Stamp(copy.Vector.GetValueOrDefault(origin), origin));
-            group.Replace(row, null);
+
+            // The source may only have purged an expired row that other nodes still have. The tombstone makes this node write a patch as a put (rule 10).
+            var isExpired = row.Current.HasValues && row.Current.ExpiresAt <= group.Now && !Agreement.AgreedOrigin.Is(origin);
+            group.Replace(row, isExpired ? new Row(row.Current.Latest, false, Values.EncodedRecord.Empty, [], [], group.Now) : null);
             group.State.NoteUnlogged(table.Name);
             _rows++;
             _bytes += rows.Value.Length;
