@@ -110,12 +110,15 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         return hasMore;
     }
 
-    /// <summary>The giver of a row may have died before it dropped the former one. While the table rebalances, the proof waits for every giver.</summary>
+    /// <summary>
+    /// The giver of a row may have died before it dropped the former one, or its request may have arrived after its timeout. While the table rebalances,
+    /// the rows wait for the proof.
+    /// </summary>
     private async Task PlaceTakenAsync(TableRouting routing, SlowPath path, Arrivals arrivals)
     {
-        if (arrivals.Taken() is not [_, ..] taken) return;
+        if (!routed.IsProven || arrivals.Taken() is not [_, ..] taken) return;
         var mayLook = routing is { Filters: true, Relied: [_] } && path.AreAllPresent;
-        var open = !routed.IsProven ? [] : mayLook ? await path.PlaceAsync(taken, static (_, _) => { }).ConfigureAwait(false) : taken;
+        var open = mayLook ? await path.PlaceAsync(taken, static (_, _) => { }).ConfigureAwait(false) : taken;
         arrivals.ClearTaken(taken.Except(open), routed.Table.Now);
     }
 
