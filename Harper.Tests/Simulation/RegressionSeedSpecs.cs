@@ -8,6 +8,21 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A resumed copy started again with fewer tables, and its receiver took it for a new copy with the later vector.
+    [InlineData("319257790:Eventual,ColdStart,Trim,Join,TableFilters,Partitions,ClockJumps,FullDisk,Swarm")]
+    // A node waited for the rest of an empty database's copy, whose source was gone.
+    [InlineData("319255807:Eventual,Edges,ColdStart,Trim,Resync,Restore,FilterChanges,Partitions,Crashes,ReadErrors,NodeLoss,Swarm")]
+    // A repaired hub did not inherit the purges of a resumed copy, and a restored edge brought a deleted row back.
+    [InlineData("319254255:Eventual,Edges,SmallThresholds,Trim,Purge,Verify,Restore,Corruption,DiskRollback,Swarm")]
+    // An edge applied a slower hub's deferred patch to a row that had left it.
+    [InlineData("319253529:Edges,Snapshots,SmallThresholds,Trim,Purge,Join,FilterChanges,Crashes,ClockJumps,ReadErrors,DiskRollback,EventualUpdates,"
+        + "RaftLogs,Swarm")]
+    // A late handover brought back the former row of a record while its table rebalanced.
+    [InlineData("876081917:FullySharded,SingleReplica,ShardByValue,Snapshots,Trim,Purge,Verify,Join,Partitions,Crashes,FullDisk,Sql,Swarm")]
+    // A repaired node ignored its own lost write, which the source of its second copy still deferred.
+    [InlineData("876081687:Eventual,Snapshots,Purge,Join,ClockJumps,ReadErrors,Corruption,Swarm")]
+    // A restored node removed an expired row, and then patched it on the nodes that still had it.
+    [InlineData("876080533:Expiry,Snapshots,SmallThresholds,Trim,Purge,Join,Drain,Restore,Partitions,Crashes,ReadErrors,Swarm")]
     // A hub got a withheld increment from the copy of another hub, and kept it from its other peers.
     [InlineData("402460767:Edges,Chains,DeferredSync,SmallThresholds,Resync,CounterRuns,WithheldWrites,Swarm")]
     // A replica waited forever for a write that the source of its copy had lost in a rollback.
