@@ -8,6 +8,8 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A refused put stayed on its edge, which had moved the row out before the hub made the row its own.
+    [InlineData("319255816:Messages,Edges,SmallThresholds,Purge,Partitions,Stalls,Crashes,WithheldWrites,Sql")]
     // A resumed copy started again with fewer tables, and its receiver took it for a new copy with the later vector.
     [InlineData("319257790:Eventual,ColdStart,Trim,Join,TableFilters,Partitions,ClockJumps,FullDisk,Swarm")]
     // A node waited for the rest of an empty database's copy, whose source was gone.

@@ -236,10 +236,10 @@ internal static class EdgeResolution
 
         // The hub has not had the change that gives the row away. It will speak again, and until then a copy may need the row to bring that change.
         var givenAway = GivenAwayAt(group, row, condition);
-        if (givenAway > stamp) return false;
-        if (GivenMarks.AwaitsCopy(group, row, request.Via, receipt) || GivenMarks.AwaitsStream(group, row, receipt))
+        if (givenAway > stamp && !isRefusal) return false;
+        if (givenAway > stamp || GivenMarks.AwaitsCopy(group, row, request.Via, receipt) || GivenMarks.AwaitsStream(group, row, receipt))
         {
-            // A hub that has the write already does not name the row again, so only a copy from that hub can remove it.
+            // A hub that has the write already, or accepts it after refusing an earlier one, does not name the row again. Only its copy can remove the row.
             if (group.Positions.Copy?.Source != request.Via) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
             return false;
         }
