@@ -41,10 +41,22 @@ internal static class IntentDraft
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
             var mayHaveChanged = target.DecidedTo > readAt || group.HasUsed(target, write.Key);
-            if (mayHaveChanged && RowAt(group, target, write.Key, sequence)?.Latest.Version > readAt) return Outdated($"A row of table '{targetName}'");
+            if (!mayHaveChanged) continue;
+            var row = RowAt(group, target, write.Key, sequence);
+            if (row is null ? WasPurged(group, write, readAt, targetName) : row.Latest.Version > readAt) return Outdated($"A row of table '{targetName}'");
         }
 
         return null;
+    }
+
+    /// <summary>Whether a missing row was deleted after the batch had read it. A batch can wait for locks for longer than tombstones are kept.</summary>
+    private static bool WasPurged(CommitGroup group, in LocalWrite write, double readAt, TableName target)
+    {
+        if (write.Mode == WriteMode.Insert || group.Positions.SettledTo <= readAt) return false;
+
+        // A row that the transaction has inserted is only among its intents.
+        var key = write.Key;
+        return !TablesOn(group.State, target).Any(intents => RowAt(group, intents, key) is not null);
     }
 
     /// <summary>The changes of a batch. Later requests of the draft must find new intents, but cannot reach the rows that are being resolved.</summary>
