@@ -8,6 +8,10 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A repaired leaf never learned that its hub had recovered between the handshake and the stream.
+    [InlineData("823732053:Eventual,Leaves,DeferredSync,SmallThresholds,Trim,Resync,Join,Restore,Partitions,Stalls,Crashes,Corruption,CounterRuns,Swarm")]
+    // A large UPDATE waited for a lock while its row was deleted and purged, and then wrote the row back.
+    [InlineData("823733229:Eventual,SmallThresholds,Purge,Drain,Sql,Swarm")]
     // A refused put stayed on its edge, which had moved the row out before the hub made the row its own.
     [InlineData("319255816:Messages,Edges,SmallThresholds,Purge,Partitions,Stalls,Crashes,WithheldWrites,Sql")]
     // A resumed copy started again with fewer tables, and its receiver took it for a new copy with the later vector.

@@ -26,6 +26,9 @@ internal sealed record SupplyState
     /// <summary>Why this node lacked rows when it began to serve the peer.</summary>
     public MissingCause Lacked { get; init; }
 
+    /// <summary>The handshake said that this node was recovering from a restore or repair, which may have ended before it served the peer.</summary>
+    public bool WasRecovering { get; init; }
+
     /// <summary>Some member does not stream to this node.</summary>
     public bool IsApart { get; init; }
 
@@ -94,7 +97,8 @@ internal static class OwnSupply
     /// <summary>A peer that waits for a complete source learns from the next handshake that this node has become one.</summary>
     public static bool ClosesOnceComplete(SendingSteps step)
     {
-        if (step.Supply.Lacked == MissingCause.None || step.State.Phase != SendingPhase.Streaming || !step.Dialect.AsksForItsCopies) return false;
+        if (step.Supply is { Lacked: MissingCause.None, WasRecovering: false }) return false;
+        if (step.State.Phase != SendingPhase.Streaming || !step.Dialect.AsksForItsCopies) return false;
         if (step.Moment is not { } moment || !new ReplicaState(moment.Positions).Allows(ReplicaUse.Copy)) return false;
         step.Close(SessionClose.Resume(Copied));
         return true;
