@@ -8,6 +8,9 @@ namespace Harper.Tests.Simulation;
 public sealed class RegressionSeedSpecs
 {
     [Theory]
+    // A rolled-back hub forgot an edge's claim when another edge's copy made it copy from its peer again.
+    [InlineData("655021303:Edges,ColdStart,SmallThresholds,Trim,Purge,Join,Restore,Partitions,Crashes,ClockJumps,DiskRollback,CounterRuns,Sql,RaftLogs,"
+        + "Swarm,Publications")]
     // A repaired leaf never learned that its hub had recovered between the handshake and the stream.
     [InlineData("823732053:Eventual,Leaves,DeferredSync,SmallThresholds,Trim,Resync,Join,Restore,Partitions,Stalls,Crashes,Corruption,CounterRuns,Swarm")]
     // A large UPDATE waited for a lock while its row was deleted and purged, and then wrote the row back.

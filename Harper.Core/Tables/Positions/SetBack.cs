@@ -113,7 +113,12 @@ public static class SetBack
         if (purgedTo <= 0 || !purges.ShowsRollbackOf(before, copy.Source)) return positions;
 
         var sources = SourcesOf(positions).Where(peer => positions.FilterOfEdge(peer) is null).ToList();
-        return sources is [] ? positions : RequiringCopies(positions, sources) with { SetBackAt = purgedTo };
+        if (sources is []) return positions;
+
+        // The copy from that peer ends all claims, although it may lack what the other edges have claimed.
+        var claimants = SourcesOf(positions).Except(sources).Where(edge => PeerMarks.HasLostOf(positions, edge));
+        var marks = positions.PeerIncarnations.SetItems(claimants.Select(edge => KeyValuePair.Create(edge, Incarnations.Unchecked)));
+        return RequiringCopies(positions with { PeerIncarnations = marks }, sources) with { SetBackAt = purgedTo };
     }
 
     /// <summary>
