@@ -122,7 +122,7 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
             for (var job = 0; job < holder?.Jobs; job++) holder.Work(job);
 
         // A node that is cut off for long makes itself the only replica.
-        if (MayReportLoss || !Cluster.FileLosses.Any()) return;
+        if (MayReportLoss || Cluster.FileLosses.Count == 0) return;
         MayReportLoss = Nodes.Any(node => Cluster.FileLosses.Contains(node.Self) && HolderOf(node)?.Table.Routed.Routing?.Layout.Nodes.Length == 1);
     }
 

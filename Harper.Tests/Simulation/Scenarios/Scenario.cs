@@ -1,3 +1,4 @@
+using System.Text;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -10,8 +11,15 @@ internal static class Scenario
     {
         foreach (var seed in LongRun.Rounds(seeds, 1000))
         {
-            var history = History.Of(new Setup(seed, features), running => script(running, running.Cluster));
-            if (history.Failure is not null) Assert.Fail($"{history}\n{history.Cluster.LastNotes}");
+            var setup = new Setup(seed, features);
+            var history = History.Of(setup, running => script(running, running.Cluster));
+            if (history.Failure is null) continue;
+
+            var trace = new StringBuilder();
+            History.Of(setup, running => script(running, running.Cluster), trace);
+            var file = Path.Combine(Campaign.Folder, $"scenario-{seed}-{features:D}.trace");
+            File.WriteAllText(file, trace.ToString());
+            Assert.Fail($"{history}\nTrace: {file}\n{history.Cluster.LastNotes}");
         }
     }
 }
