@@ -38,7 +38,9 @@ internal static class CopyRemainders
         var latest = Unreached(reported, positions, self);
         if (Unreached(positions.Rest, positions, self) is not { } earlier) return latest;
 
-        var promised = Math.Max(AgreedOrigin.LatestIn(positions.Through), AgreedOrigin.LatestIn(latest?.Vector ?? []));
+        // An edge streams no Raft commits, so catching up with it does not bring those of the earlier copy.
+        var streamed = positions.FilterOfEdge(source) is null ? latest?.Vector : null;
+        var promised = Math.Max(AgreedOrigin.LatestIn(positions.Through), AgreedOrigin.LatestIn(streamed ?? []));
         if (AgreedOrigin.LatestIn(earlier.Vector) > promised) return Including(earlier, latest);
 
         // A copy from another source need not have brought what the earlier copy still lacks.
