@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Sessions;
 using Harper.Core.Transactions;
@@ -39,7 +40,7 @@ internal static class ReceivingRows
                 swept, cursor.Vector, step.State.Passing.WholeUpTo(context.Self, swept.Table), step.Copying.Given.Allows(swept.Table), receipts.ToImmutable())
             {
                 Received = step.State.Passing.Through ?? [],
-                HubIntactUpTo = cursor.Purges is { IsStale: true } stale ? new Stamp(stale.PurgedTo.GetValueOrDefault(context.Peer), context.Peer) : null,
+                HubIntactUpTo = IntactUpTo(context.Peer, cursor.Purges),
             }
             : null;
         var request = new CommitRequest.FilteredRows(filter, context.Peer, changes.DrainToImmutable(), sweep)
@@ -69,4 +70,8 @@ internal static class ReceivingRows
     }
 
     private static bool Takes(ReceivingSteps step, TableName table) => Limits(step.Context, table) && Intake.Passes(step.Context, step.Moment.Catalog, table);
+
+    /// <summary>A loss that an operator has accepted is final, so the edge quarantines its copy of such a write (rule 50).</summary>
+    private static Stamp? IntactUpTo(NodeName hub, PurgeState? purges) =>
+        purges is { IsStale: true } ? new Stamp(Math.Max(purges.PurgedTo.GetValueOrDefault(hub), purges.AcceptedLossUpTo), hub) : null;
 }
