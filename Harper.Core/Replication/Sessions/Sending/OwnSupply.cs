@@ -94,6 +94,12 @@ internal static class OwnSupply
     public static bool FollowsOnlyCopy(SendingSteps step) =>
         !step.Supply.Sources.IsEmpty && step.Moment?.Positions is { Copy: null } positions && ReferenceEquals(positions.Floor, step.Supply.PlannedFloor);
 
+    public static void OnHandshake(SendingSteps step)
+    {
+        var isRecovering = step.Moment?.Positions.Missing?.Cause is MissingCause.Restore or MissingCause.Repair;
+        if (isRecovering) step.Supply = step.Supply with { WasRecovering = true };
+    }
+
     /// <summary>A peer that waits for a complete source learns from the next handshake that this node has become one.</summary>
     public static bool ClosesOnceComplete(SendingSteps step)
     {

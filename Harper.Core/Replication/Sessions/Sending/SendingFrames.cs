@@ -58,7 +58,7 @@ internal static class SendingFrames
 
         step.Named(Dialect.Of(name), name);
         step.Send(EdgeGreeting.With(Greeting.OfAcceptor(context, step.Moment, name.Node), context.Rows, context.Declined));
-        if (step.Moment?.Positions.Missing?.Cause is MissingCause.Restore or MissingCause.Repair) step.Supply = step.Supply with { WasRecovering = true };
+        OwnSupply.OnHandshake(step);
         if (context.Database.IsSystem) step.Add(new SendingEffect.AnnounceDatabases(null));
 
         // The writer must check this before the peer copies from here. After that the peer has newer changes of this node, and no longer says that there were
