@@ -625,6 +625,10 @@ public sealed class RegressionSeedSpecs
     [InlineData("7001374:Eventual,Leaves,SmallThresholds,Trim,Purge,Drain,Sql,ActiveActive")]
     [InlineData("7001613:Eventual,Leaves,Snapshots,DeferredSync,SmallThresholds,Trim,Sql,ActiveActive")]
     [InlineData("7001919:Eventual,Snapshots,Trim,Purge,Verify,Stalls,ClockJumps,ReadErrors,NodeLoss,Sql,ActiveActive")]
+    // An empty replica copied the remaining rows of a repaired peer, and took itself for complete.
+    [InlineData("590793002:Ddl,LargeTransactions,DeferredSync,SmallThresholds,Partitions,Crashes,Corruption,Swarm")]
+    // The model kept resolving intents on a leader whose disk had been rolled back.
+    [InlineData("590791900:Ddl,LargeTransactions,SmallThresholds,Trim,Purge,Partitions,Crashes,ClockJumps,FullDisk,Corruption,DiskRollback,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -25,6 +25,12 @@ internal static class ReplicaTransitions
             ? Mark(positions, MissingCause.Join)
             : positions;
 
+    /// <summary>The vector of a repaired source may be empty, so only its rows show an empty replica that it has missed some.</summary>
+    public static ReplicationPositions OnCopiedRows(ReplicationPositions positions, CopyCursor copy) =>
+        copy.SourceLacks == MissingCause.Repair && positions is { Through.IsEmpty: true, Cursors.IsEmpty: true }
+            ? Mark(positions, MissingCause.Join)
+            : OnRowsElsewhere(positions);
+
     /// <param name="sourceFloor">The versions up to which the source's log is incomplete.</param>
     /// <param name="tables">This node's tables, with their numbers of rows.</param>
     public static ReplicationPositions OnCopyStart(

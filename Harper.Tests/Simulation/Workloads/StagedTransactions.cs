@@ -52,6 +52,8 @@ internal sealed class StagedTransactions(SimulatedCluster cluster, SchemaOracle 
         var drop = IntentResolution.Drop(leader.Engine.Catalog, [stage]);
         for (var resolution = new IntentResolution([stage]); stage.Declaration!.Intents is { IsCommitted: true } && !resolution.IsComplete;)
         {
+            // The work ends with the term, because a restart may have rolled the leader's files back.
+            if (!term.IsLeading) return;
             using var view = leader.OpenView();
             if (resolution.Next(view) is { Writes.IsEmpty: false } batch && !await DecideAsync(batch)) return;
         }

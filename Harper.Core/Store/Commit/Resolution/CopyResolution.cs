@@ -66,7 +66,7 @@ internal static class CopyResolution
         }
         else if (!request.Changes.IsEmpty && group.Positions.FilterOfEdge(request.Cursor.Source) is null)
         {
-            group.Positions = ReplicaTransitions.OnRowsElsewhere(group.Positions);
+            group.Positions = ReplicaTransitions.OnCopiedRows(group.Positions, request.Cursor);
         }
     }
 
