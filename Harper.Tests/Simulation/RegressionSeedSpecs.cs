@@ -629,6 +629,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("590793002:Ddl,LargeTransactions,DeferredSync,SmallThresholds,Partitions,Crashes,Corruption,Swarm")]
     // The model kept resolving intents on a leader whose disk had been rolled back.
     [InlineData("590791900:Ddl,LargeTransactions,SmallThresholds,Trim,Purge,Partitions,Crashes,ClockJumps,FullDisk,Corruption,DiskRollback,RaftLogs,Swarm")]
+    // A joining node kept a purged row that it had copied from a repaired peer.
+    [InlineData("810017194:Ddl,LargeTransactions,Purge,Resync,Verify,Join,Restore,Partitions,Crashes,ClockJumps,Corruption,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

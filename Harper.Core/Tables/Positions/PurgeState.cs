@@ -65,12 +65,14 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     }
 
     /// <summary>
-    /// Records that an abandoned copy has brought rows from before the purges of the next one, as a complete copy would have. Its source may have been
-    /// rolled back, so the next copy must remove those that were deleted.
+    /// Records that an earlier copy has brought rows from before the purges of the next one. That copy has left no vector for them, because it was
+    /// abandoned or its source was repaired. The source may have been rolled back, so the next copy must remove the rows that were deleted.
     /// </summary>
-    public static ReplicationPositions AfterAbandonedCopy(ReplicationPositions positions, CopyCursor next, double head)
+    public static ReplicationPositions AfterIncompleteCopy(ReplicationPositions positions, CopyCursor next, double head)
     {
-        if (positions.Copy is not { Table: not null } abandoned || abandoned.SourceIncarnation == next.SourceIncarnation) return positions;
+        var isAbandoned = positions.Copy is { Table: not null } earlier && earlier.SourceIncarnation != next.SourceIncarnation;
+        var followsRepaired = positions.Missing is { Cause: MissingCause.Repair, Merged.IsEmpty: false } && next.ShowsDeletes;
+        if (!isAbandoned && !followsRepaired) return positions;
         if (next is not { IsPartial: false, Purges: { IsAcknowledged: false } purges }) return positions;
         foreach (var (origin, purgedTo) in purges.PurgedTo)
         {

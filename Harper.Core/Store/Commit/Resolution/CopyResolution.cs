@@ -24,7 +24,7 @@ internal static class CopyResolution
         if (request.IsStart)
         {
             group.Positions = group.Positions with { Rest = CopyRemainders.OnCopyStart(group.Positions, group.State.Self) };
-            group.Positions = PurgeState.AfterAbandonedCopy(group.Positions, request.Cursor, group.Head);
+            group.Positions = PurgeState.AfterIncompleteCopy(group.Positions, request.Cursor, group.Head);
             Edges.HubFollowing.OnCopyStart(group, request.Cursor);
         }
 

@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using Harper.Core.Commit;
+using Harper.Core.Edges;
+using Harper.Core.Identity;
+using Harper.Core.Membership;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Transactions;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Core.Engine;
+
+/// <summary>Full copies after which a replica needs another, because the source was repaired, empty or only an edge.</summary>
+public sealed class ConsecutiveCopySpecs : IDisposable
+{
+    private static readonly NodeName Peer = new("peer"), Other = new("other"), Edge = new("edge"), Raft = new("agreed~000000000001");
+    private readonly TestDatabase _database = new();
+
+    private ReplicationPositions Positions => _database.Engine.Positions;
+
+    [Fact]
+    public void A_joining_node_should_remove_a_purged_row_that_it_has_copied_from_a_repaired_peer()
+    {
+        CopiedChange[] rows = [new(Records.Put("a"), new(100, Peer)), new(Records.Put("b"), new(110, Peer))];
+        var purges = new PurgeState([new(Peer, 200)], TableFilter.All, TableFilter.All);
+        Update(new PositionUpdate.RowsElsewhere());
+        Copy(CopyFrom(Other, []) with { SourceLacks = MissingCause.Repair }, rows);
+
+        Copy(CopyFrom(Peer, [new(Peer, 200)]) with { Purges = purges }, [rows[1]]);
+
+        Assert.Null(_database.Read("a"));
+        Assert.NotNull(_database.Read("b"));
+    }
+
+    [Fact]
+    public void An_empty_replica_should_become_incomplete_when_a_repaired_peer_sends_it_rows()
+    {
+        CopiedChange[] rows = [new(Records.Put("a"), new(100, Peer))];
+        Copy(CopyFrom(Peer, []), []);
+        Assert.True(new ReplicaState(Positions).ServesAllReads);
+
+        Copy(CopyFrom(Other, []) with { SourceLacks = MissingCause.Repair }, rows);
+        Assert.False(new ReplicaState(_database.Reopen().Positions).Allows(ReplicaUse.Read));
+
+        Copy(CopyFrom(Peer, [new(Peer, 100)]), rows);
+        Assert.True(new ReplicaState(Positions).ServesAllReads);
+    }
+
+    [Fact]
+    public void A_hub_should_keep_waiting_for_copied_Raft_commits_after_it_has_caught_up_with_an_edge()
+    {
+        AddEdge(Edge);
+        var added = CopyFrom(Peer, [new(Raft, 200)]) with { IsPartial = true, Only = TableFilter.All };
+        Copy(added, [new(Records.Put("a"), new(200, Raft))], new CopyRest(Peer, 300, added.Vector));
+
+        Copy(CopyFrom(Edge, []) with { IsPartial = true }, [], new CopyRest(Edge, 400, [new(Raft, 250)]));
+        Update(new PositionUpdate.CaughtUp(Edge, 400));
+
+        Assert.False(new ReplicaState(Positions).Allows(ReplicaUse.ReadCurrent));
+    }
+
+    [Fact]
+    public void A_node_should_wait_for_nothing_after_the_copy_of_an_empty_database()
+    {
+        Copy(CopyFrom(Peer, []), [], new CopyRest(Peer, 0, []));
+
+        Assert.True(new ReplicaState(Positions).ServesAllReads);
+    }
+
+    [Fact]
+    public void A_node_should_claim_the_writes_of_its_source_that_it_still_waits_for()
+    {
+        Copy(CopyFrom(Peer, [new(Peer, 100)]), [], new CopyRest(Peer, 300, [new(Peer, 250)]));
+
+        Assert.Equal(250, PeerMarks.Of(Positions, Peer));
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(200, false)]
+    public void A_restart_should_not_hide_that_an_interrupted_copy_lacks_lost_writes(double atSource, bool needsAnotherCopy)
+    {
+        var copy = CopyFrom(Peer, [new(_database.Name, atSource)]);
+        _database.Commit(new CommitRequest.CopyChunk([], copy) { IsStart = true });
+        _database.Commit(new CommitRequest.CopyChunk([new(Records.Put("a"), new(100, _database.Name))], copy with { Table = TestDatabase.Dogs }));
+        _database.Commit(new CommitRequest.OwnWritesAhead(200, Peer));
+
+        _database.Reopen();
+        _database.Commit(new CommitRequest.CopyComplete(copy, null));
+
+        Assert.Equal(needsAnotherCopy, PeerMarks.HasLostOf(Positions, Peer));
+    }
+
+    [Fact]
+    public void A_hub_that_writes_before_it_has_recovered_its_lost_writes_should_copy_from_all_its_edges()
+    {
+        AddEdge(Edge);
+        Update(new PositionUpdate.PeerIncarnation(Edge, Guid.NewGuid()));
+        _database.Commit(new CommitRequest.OwnWritesAhead(200, Peer));
+
+        _database.Write(Records.Insert("early"));
+
+        Assert.Equal(Incarnations.Unchecked, _database.Reopen().Positions.PeerIncarnations[Edge]);
+    }
+
+    public void Dispose() => _database.Dispose();
+
+    private static CopyCursor CopyFrom(NodeName source, ImmutableDictionary<NodeName, double> vector) =>
+        new(source, Guid.NewGuid(), vector, 300, null, default, 0, 0, Merging: false);
+
+    private void Copy(CopyCursor copy, CopiedChange[] rows, CopyRest? rest = null)
+    {
+        _database.Commit(new CommitRequest.CopyChunk([], copy) { IsStart = true });
+        if (rows.Length > 0) _database.Commit(new CommitRequest.CopyChunk([.. rows], copy));
+        _database.Commit(new CommitRequest.CopyComplete(copy, null) { Rest = rest });
+    }
+
+    private void AddEdge(NodeName edge)
+    {
+        ImmutableDictionary<TableName, RowCondition> byStore = [new(new TableName("stock"), new RowCondition("store", ["1"]))];
+        Update(new PositionUpdate.FiltersRows(edge, new RowFilter(edge, byStore, byStore)));
+    }
+
+    private void Update(PositionUpdate update) => _database.Commit(new CommitRequest.Positions([update]));
+}
