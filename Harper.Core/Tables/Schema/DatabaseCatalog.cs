@@ -83,8 +83,12 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
         FindStored(table.Name) is { } now && (IsOutdated(table) ? now.Incarnation == Successors![table.Incarnation] : now.Id == table.Id) ? now : null;
 
     /// <summary>The definition itself, unless its IDs are outdated.</summary>
-    internal TableDefinition Current(TableDefinition table) =>
-        !IsOutdated(table) ? table : FindSame(table) ?? throw Operations.OperationError.NotFound($"Table '{Database}.{table.Name}' was dropped");
+    internal TableDefinition Current(TableDefinition table) => !IsOutdated(table) ? table : FindSame(table) ?? throw Gone(table.Name);
+
+    /// <summary>If a rewrite has replaced the table, a SQL client must retry its transaction.</summary>
+    private Operations.OperationError Gone(TableName table) => FindStored(table) is null
+        ? Operations.OperationError.NotFound($"Table '{Database}.{table}' was dropped")
+        : new(404, $"Table '{Database}.{table}' was dropped or rewritten while the request ran: retry it") { Sql = ("40001", null) };
 
     /// <summary>Finds a hidden table too.</summary>
     internal TableDefinition? FindStored(TableName table) => Find(table) ?? Hidden.GetValueOrDefault(table);
