@@ -62,9 +62,7 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         let table = view.Catalog.Find(logged.Change.Table)
         where table is not null
         let row = view.ReadRow(table, logged.Change.Key)
-        let isCopied = filter.Up.GetValueOrDefault(table.Name)?.Matches(row) ?? row is not null
-        let bringsRow = isCopied || GivenTo(view, table, logged.Change.Key, row) is not null
-        where !bringsRow || RowSifting.Lacks(table, row!, logged.Change, entry.Stamp)
+        where row is null || !BringsGivenWrites(view, table, logged.Change.Key, row) || RowSifting.Lacks(table, row, logged.Change, entry.Stamp)
         select (logged, entry.Stamp);
 
     /// <summary>The hub's own writes that an edge still defers. No row of the copy shows them, and the hub may have lost them (rule 16).</summary>
@@ -88,6 +86,19 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         // Only the copy itself brings the contents of blobs, and the rows of a sharded table.
         if (row is null || !condition.Matches(row) || Values.BlobValue.Files(row.Value) is not null || Routing.SpreadFilter.Applies(table)) yield break;
         foreach (var (change, stamp) in CounterWatermarks.ChangesOf(table.Name, key, row)) yield return (new LoggedChange(change, IsStub: false), stamp);
+    }
+
+    /// <summary>Whether the copy brings the result of the writes that this edge has given to a row.</summary>
+    private bool BringsGivenWrites(IReadView view, TableDefinition table, RecordKey key, Row row)
+    {
+        if (filter.Up.GetValueOrDefault(table.Name)?.Matches(row) != false) return true;
+
+        // After an earlier write that had moved the row out of the filter, the hub would refuse this delete.
+        var isOwnDelete = row is { HasValues: false, IsGoneHere: false } && row.Base.Origin == self;
+        if (isOwnDelete) return GivenMarks.Of(view, table, key) >= row.Base.Version;
+
+        // A later write stays on the edge, and may have overwritten some of the given values.
+        return GivenTo(view, table, key, row) >= row.LastWriteOf(self);
     }
 
     /// <summary>Without a sending condition, the log has no notes, and the edge gives all of its own writes.</summary>
