@@ -121,10 +121,13 @@ internal static class ReplicaTransitions
 
     /// <summary>Whether the replica has all rows that still exist anywhere, so that waiting longer would never end.</summary>
     /// <param name="sources">The peers from which it receives a missing table, whether they are up or down.</param>
-    /// <param name="isLeaf">Its hubs have further sources, so it waits until one of them is complete.</param>
-    public static bool HasExhaustedSources(ReplicationPositions positions, IReadOnlyCollection<NodeName> sources, bool isLeaf) =>
-        positions.Missing is { } missing
-        && (sources.Count == 0 || (!isLeaf && positions.Copy is null && sources.All(missing.Merged.Contains)));
+    /// <param name="isLeaf">Its hubs have further sources, so it waits until one of them is complete. An edge does the same.</param>
+    public static bool HasExhaustedSources(ReplicationPositions positions, IReadOnlyCollection<NodeName> sources, bool isLeaf)
+    {
+        if (positions.Missing is not { } missing) return false;
+        var dependsOnHubs = isLeaf || positions.RowFilters.Any(peer => peer.Value.Edge != peer.Key);
+        return sources.Count == 0 || (!dependsOnHubs && positions.Copy is null && sources.All(missing.Merged.Contains));
+    }
 
     /// <summary>Makes the replica complete with the rows that it has.</summary>
     public static ReplicationPositions Accept(ReplicationPositions positions, bool isByOperator, double now)
