@@ -631,6 +631,18 @@ public sealed class RegressionSeedSpecs
     [InlineData("590791900:Ddl,LargeTransactions,SmallThresholds,Trim,Purge,Partitions,Crashes,ClockJumps,FullDisk,Corruption,DiskRollback,RaftLogs,Swarm")]
     // A joining node kept a purged row that it had copied from a repaired peer.
     [InlineData("810017194:Ddl,LargeTransactions,Purge,Resync,Verify,Join,Restore,Partitions,Crashes,ClockJumps,Corruption,Swarm")]
+    // A joining node waited for a position in the log of an idle, repaired peer.
+    [InlineData("1024610660:Eventual,AsyncDurability,Purge,Join,Drain,Partitions,Crashes,Corruption,DiskRollback,CounterRuns,Swarm")]
+    // A transaction from before a snapshot install got 42P01 instead of 40001 after a table rewrite.
+    [InlineData("1024620943:Ddl,Leaves,Snapshots,SmallThresholds,Trim,Purge,Verify,Partitions,Crashes,Corruption,CounterRuns,Sql,Swarm")]
+    // A rolled-back hub refused the delete of an edge, whose copy had first sent an earlier write that moved the row away.
+    [InlineData("881927961:Eventual,Edges,DeferredSync,Purge,Resync,Join,Restore,FilterChanges,Partitions,Stalls,Crashes,ClockJumps,Corruption,"
+        + "DiskRollback,Swarm")]
+    // The copy of an edge lacked a value of a sent write, which a withheld write had overwritten.
+    [InlineData("881952294:Eventual,Edges,Trim,Purge,Resync,FilterChanges,WithheldWrites,Swarm")]
+    // A repaired edge stopped waiting for rows while its hub was still being repaired.
+    [InlineData("881958035:Eventual,Edges,AsyncDurability,SmallThresholds,Trim,Purge,Resync,Join,Drain,Restore,Partitions,Crashes,FullDisk,ReadErrors,"
+        + "Corruption,DiskRollback,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

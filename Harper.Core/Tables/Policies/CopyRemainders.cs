@@ -33,9 +33,11 @@ internal static class CopyRemainders
 
     /// <param name="positions">With the vector of the copy that has ended.</param>
     /// <param name="reported">What the source had when it sent the last row.</param>
-    public static CopyRest? OnCopyEnd(ReplicationPositions positions, NodeName self, NodeName source, CopyRest? reported)
+    public static CopyRest? OnCopyEnd(ReplicationPositions positions, NodeName self, CopyCursor copy, CopyRest? reported)
     {
-        var latest = Unreached(reported, positions, self);
+        // A repaired source without a vector has applied no transaction during the copy, and its idle stream may never report a position.
+        var isIdleAfterRepair = copy.SourceLacks == MissingCause.Repair && reported is { Vector.IsEmpty: true } && positions.Cursors.IsEmpty;
+        var (source, latest) = (copy.Source, isIdleAfterRepair ? null : Unreached(reported, positions, self));
         if (Unreached(positions.Rest, positions, self) is not { } earlier) return latest;
 
         // An edge streams no Raft commits, so catching up with it does not bring those of the earlier copy.

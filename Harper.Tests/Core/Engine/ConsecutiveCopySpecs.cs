@@ -69,6 +69,17 @@ public sealed class ConsecutiveCopySpecs : IDisposable
     }
 
     [Fact]
+    public void A_joining_node_should_not_wait_for_the_log_of_an_idle_repaired_peer()
+    {
+        Update(new PositionUpdate.RowsElsewhere());
+        Copy(CopyFrom(Other, []) with { SourceLacks = MissingCause.Repair }, [], new CopyRest(Other, 300, []));
+
+        Copy(CopyFrom(Peer, [new(Peer, 100)]), []);
+
+        Assert.True(new ReplicaState(Positions).ServesAllReads);
+    }
+
+    [Fact]
     public void A_node_should_claim_the_writes_of_its_source_that_it_still_waits_for()
     {
         Copy(CopyFrom(Peer, [new(Peer, 100)]), [], new CopyRest(Peer, 300, [new(Peer, 250)]));

@@ -398,7 +398,7 @@ internal static class CopyResolution
         if (late) positions = positions with { Incarnation = group.State.NewGuid() };
         if (!isBehind && positions.Floor.TryGetValue(self, out var lost) && lost > positions.Through.GetValueOrDefault(self))
             positions = positions with { Through = positions.Through.SetItem(self, lost) };
-        positions = positions with { Rest = CopyRemainders.OnCopyEnd(positions, self, cursor.Source, request.Rest) };
+        positions = positions with { Rest = CopyRemainders.OnCopyEnd(positions, self, cursor, request.Rest) };
         // A copy without a start time also brings what an earlier one left out.
         group.Positions = positions with { Since = cursor.Since, Taken = PositionResolution.Restricted(positions.Taken, cursor.Source, cursor.Filter) };
         if (isOriginal) OriginalCopies.PassTo(group, cursor.Source, cursor.StartPosition);
@@ -420,7 +420,7 @@ internal static class CopyResolution
         var cursor = request.Cursor;
         var positions = group.Positions with { Copy = null, Taken = PositionResolution.Restricted(group.Positions.Taken, cursor.Source, cursor.Filter) };
         foreach (var (origin, version) in cursor.Vector) positions = Covering(group, positions, cursor, origin, version);
-        group.Positions = positions with { Rest = CopyRemainders.OnCopyEnd(positions, group.State.Self, cursor.Source, request.Rest) };
+        group.Positions = positions with { Rest = CopyRemainders.OnCopyEnd(positions, group.State.Self, cursor, request.Rest) };
         UpdateMissingRows(group, cursor, []);
         Edges.HubFollowing.OnCopyEnd(group, request);
         return new CommitResult.Applied(true);
