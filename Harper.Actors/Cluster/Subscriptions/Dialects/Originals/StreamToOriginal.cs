@@ -31,11 +31,11 @@ internal abstract class StreamToOriginal(SubscriptionSource source, Subscription
 
     public override ImmutableDictionary<NodeName, double> Floor(ReplicationPositions positions) => positions.Floor;
 
-    /// <summary>The read itself passes over trimmed entries without a sign.</summary>
+    /// <summary>The read itself passes over trimmed entries without a sign. The peer has confirmed those that the overlap would only repeat.</summary>
     public override double OwnSentTo(double after, double passed) =>
         Work.Plan.Ends.ContainsKey(Source.Self) || !Work.Plan.Starts.TryGetValue(Source.Self, out var start)
             ? passed
-            : Math.Max(after, HadAtStart(start, passed));
+            : Math.Max(after, start + Work.Plan.OwnOverlapMs);
 
     public override void OnStretch(LogStretch stretch, double after)
     {
@@ -65,7 +65,4 @@ internal abstract class StreamToOriginal(SubscriptionSource source, Subscription
     public override byte[] Position(double position) => OutgoingChanges.PositionOnly(position);
 
     protected virtual ICopiedRows FormOf(IReadView view, CopyPlan plan) => new RowsForOriginal(view, isMerged: false);
-
-    /// <summary>How far the peer had this node's changes when its stream began at this position.</summary>
-    protected virtual double HadAtStart(double start, double passed) => Math.Min(passed, start + Work.Plan.OwnOverlapMs);
 }

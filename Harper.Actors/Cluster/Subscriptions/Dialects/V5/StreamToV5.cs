@@ -77,8 +77,6 @@ internal sealed class StreamToV5(SubscriptionSource source, SubscriptionWork wor
     protected override ICopiedRows FormOf(IReadView view, CopyPlan plan) =>
         new RowsForV5(view, new V5Raise(Work.Peer, Rounds?.Crossed?.Given.Round ?? 1, plan.StartPosition));
 
-    protected override double HadAtStart(double start, double passed) => start;
-
     private SubscriptionBatch EndRound()
     {
         // v5 takes a socket for stalled when no position follows its last row. The log is sent up to there, so v5 may confirm it.
