@@ -643,6 +643,10 @@ public sealed class RegressionSeedSpecs
     // A repaired edge stopped waiting for rows while its hub was still being repaired.
     [InlineData("881958035:Eventual,Edges,AsyncDurability,SmallThresholds,Trim,Purge,Resync,Join,Drain,Restore,Partitions,Crashes,FullDisk,ReadErrors,"
         + "Corruption,DiskRollback,Swarm")]
+    // A deferred row of a consistency check overtook the relay of an edge's late write, which then reached no further node.
+    [InlineData("789903562:Ddl,Edges,SmallThresholds,Verify,ClockJumps,WithheldWrites,RaftLogs,Swarm")]
+    // The stream to a 4.7 node ended again and again, because its overlap lay in the trimmed log of an idle node.
+    [InlineData("789904944:Harper4,CopiesAtRest,Trim,Partitions,Stalls,Crashes")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -63,8 +63,12 @@ internal static class LateWrites
     /// Whether a change that a consistency check has brought may also be on its way out of order. It would change nothing here then, and reach no further node.
     /// That is not expected of an origin that the vector lacks, such as a node that left long ago.
     /// </summary>
-    public static bool MayOvertakeRelay(CommitGroup group, PendingRow row, Stamp stamp) => group.Positions.Through.ContainsKey(stamp.Origin)
-        && group.Positions.RowFilters.IsEmpty && row.Table.Rules.StoresWholeRows && MayBeOfEdge(group, row, stamp.Origin);
+    public static bool MayOvertakeRelay(CommitGroup group, PendingRow row, Stamp stamp) =>
+        group.Positions.Through.ContainsKey(stamp.Origin) && MayBeRelayedLate(group, row, stamp);
+
+    /// <summary>Whether a hub may relay a change out of order. A deferred row is recent, so this matters even if the vector lacks its origin.</summary>
+    public static bool MayBeRelayedLate(CommitGroup group, PendingRow row, Stamp stamp) =>
+        group.Positions.RowFilters.IsEmpty && row.Table.Rules.StoresWholeRows && MayBeOfEdge(group, row, stamp.Origin);
 
     /// <summary>Whether a relayed increment is either late or folded already, and nothing shows which.</summary>
     public static bool MayBeFolded(CommitGroup group, PendingRow row, in Change change, CommitRequest.Remote request)

@@ -300,7 +300,8 @@ internal static class CopyResolution
         // The table may have been dropped and created again while the row waited.
         if (table.Definition.Declaration is not null && copied.Stamp.Version < table.Definition.Began) return;
         var row = group.Find(table, copied.Change.Key);
-        if (!UndecidedWrite.LeavesOut(group, row, copied.Stamp)) Merge(group, row, copied, out _);
+        if (UndecidedWrite.LeavesOut(group, row, copied.Stamp)) return;
+        Merge(group, row, copied, out _, isLate: Edges.LateWrites.MayBeRelayedLate(group, row, copied.Stamp));
     }
 
     /// <summary>Merges a change of a row that another node of ours has (rule 34).</summary>
