@@ -647,6 +647,9 @@ public sealed class RegressionSeedSpecs
     [InlineData("789903562:Ddl,Edges,SmallThresholds,Verify,ClockJumps,WithheldWrites,RaftLogs,Swarm")]
     // The stream to a 4.7 node ended again and again, because its overlap lay in the trimmed log of an idle node.
     [InlineData("789904944:Harper4,CopiesAtRest,Trim,Partitions,Stalls,Crashes")]
+    // A resync took deleted rows from a rolled-back peer, because the node had only inherited its purges.
+    [InlineData("59258613:SmallThresholds,Trim,Purge,Resync,Join,Partitions,Stalls,Crashes,ClockJumps,ReadErrors,Corruption,DiskRollback,NodeLoss,"
+        + "CounterRuns,Sql,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -33,6 +33,20 @@ public sealed class ConsecutiveCopySpecs : IDisposable
         Assert.NotNull(_database.Read("b"));
     }
 
+    [Theory]
+    [InlineData(100, false)]
+    [InlineData(200, true)]
+    public void A_resync_should_bring_back_a_row_below_inherited_purges_only_from_a_peer_that_has_reached_them(double atSource, bool returns)
+    {
+        var purges = new PurgeState([new(Peer, 200)], TableFilter.All, TableFilter.All);
+        Copy(CopyFrom(Peer, [new(Peer, 200)]) with { Purges = purges }, []);
+
+        var resync = CopyFrom(Other, [new(Peer, atSource)]) with { IsResync = true, Purges = purges with { PurgedTo = [] } };
+        Copy(resync, [new(Records.Put("a"), new(100, Peer))]);
+
+        Assert.Equal(returns, _database.Read("a") is not null);
+    }
+
     [Fact]
     public void An_empty_replica_should_become_incomplete_when_a_repaired_peer_sends_it_rows()
     {

@@ -33,6 +33,29 @@ public sealed class EdgeScenarioSpecs
         });
 
     [Fact]
+    public void The_copy_of_an_edge_should_bring_a_sent_value_that_a_withheld_write_has_overwritten() =>
+        Scenario.Run(Feature.Edges | Feature.WithheldWrites, 4, (_, cluster) =>
+        {
+            var edge = cluster.Nodes[^1];
+            var hub = (SimulatedNode)edge.Hubs[0];
+            var ledger = new RowLedger(WithheldWriteWorkload.Table);
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, edge.Index % EdgeWorkload.Stores), ("open", 1));
+            ledger.Send(hub, [put]);
+            cluster.Until("the edge has the row", () => RowText.Stored(edge, ledger.Table, put.Key) is not null);
+            cluster.Pass(3000);
+
+            cluster.Resync(hub, edge);
+            foreach (var attribute in new[] { "sent", "withheld" })
+            {
+                ledger.Send(edge, [ClientWrite.Of(1, WriteMode.Update, (attribute, 1), ("open", 0))]);
+                edge.CommitAll();
+            }
+
+            Recovery.Run(cluster);
+            Assert.Equal("0", RowText.ValueOf(RowText.Of(RowText.Stored(hub, ledger.Table, put.Key)), "open"));
+        });
+
+    [Fact]
     public void An_edge_should_get_a_row_back_if_its_hub_has_lost_the_write_that_gave_it_away() =>
         Scenario.Run(Feature.Edges | Feature.DiskRollback | Feature.Trim, 4, (_, cluster) =>
         {

@@ -1,4 +1,6 @@
 using Harper.Core.Commit;
+using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
@@ -22,6 +24,20 @@ public sealed class RepairScenarioSpecs
 
             cluster.Until("the leaf serves reads", () => leaf.Replica.ServesAllReads);
             Assert.False(leaf.Engine.Positions.MayHaveLostRows);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_node_without_hubs_should_stop_waiting_when_all_its_sources_are_incomplete(bool isEdge) =>
+        Scenario.Run(Feature.Edges | Feature.Corruption, 1, (_, cluster) =>
+        {
+            var node = isEdge ? cluster.Nodes[^1] : cluster.Nodes[0];
+            var source = cluster.Nodes[1].Self;
+            var missing = new MissingRows(MissingCause.Repair, TableFilter.All, 0) { Merged = [source] };
+            var positions = node.Engine.Positions with { Missing = missing, Copy = null };
+
+            Assert.Equal(!isEdge, ReplicaTransitions.HasExhaustedSources(positions, [source], isLeaf: false));
         });
 
     /// <summary>If the edge does not restore the row, only its log has it, and its copy sends the writes from there.</summary>

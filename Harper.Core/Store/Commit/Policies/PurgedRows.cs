@@ -20,8 +20,11 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
         if (group.Positions.Settled.IsEmpty || (copy is null && compared is null)) return null;
         if (copy is not null)
         {
+            // If this node has inherited its purges, it has no acknowledgement that would prove the source's rollback.
+            var isBehind = copy.Purges is not null && PurgeState.LacksPurged(group.Positions, copy.Vector);
+            var isStale = isBehind || copy.Purges is { IsStale: true } || PurgeState.IsRolledBack(group.Positions, source, copy.Vector);
+
             // With resync_database, an operator says that this node is the one that has lost rows.
-            var isStale = copy.Purges is { IsStale: true } || PurgeState.IsRolledBack(group.Positions, source, copy.Vector);
             if (copy.IsResync && !isStale) return null;
 
             // A new member may have its rows from a node that has not noticed its rollback yet.
@@ -31,10 +34,7 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
 
             // A source that has applied all of this node's purges has none of the deleted rows, even if it is this node that is new.
             var isNewMember = copy.Purges is { } purges && !isEstablished && PurgeState.LacksPurged(group.Positions, purges.PurgedTo);
-
-            // If this node has inherited its purges, it has no acknowledgement that would prove the source's rollback.
-            var isBehind = copy.Purges is not null && PurgeState.LacksPurged(group.Positions, copy.Vector);
-            return new(group, isStale || isNewMember || isBehind);
+            return new(group, isStale || isNewMember);
         }
 
         // A peer leaves out the origins for which it cannot vouch, so those do not count as behind.
