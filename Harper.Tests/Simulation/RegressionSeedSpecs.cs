@@ -650,6 +650,8 @@ public sealed class RegressionSeedSpecs
     // A resync took deleted rows from a rolled-back peer, because the node had only inherited its purges.
     [InlineData("59258613:SmallThresholds,Trim,Purge,Resync,Join,Partitions,Stalls,Crashes,ClockJumps,ReadErrors,Corruption,DiskRollback,NodeLoss,"
         + "CounterRuns,Sql,Swarm")]
+    // A slower hub brought an edge a committed row that had left its filter before the copy from the other hub.
+    [InlineData("394297973:Eventual,Ddl,Edges,Snapshots,SmallThresholds,Trim,Join,Restore,FilterChanges,Partitions,Crashes,NodeLoss,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

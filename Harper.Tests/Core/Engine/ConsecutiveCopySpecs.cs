@@ -74,6 +74,24 @@ public sealed class ConsecutiveCopySpecs : IDisposable
         Assert.False(new ReplicaState(Positions).Allows(ReplicaUse.ReadCurrent));
     }
 
+    [Theory]
+    [InlineData(150, false)]
+    [InlineData(250, true)]
+    public void An_edge_should_take_a_committed_row_from_a_slower_hub_only_if_it_is_newer_than_the_copy(double committedAt, bool isTaken)
+    {
+        ImmutableDictionary<TableName, RowCondition> byStore = [new(TestDatabase.Dogs, new RowCondition("store", ["1"]))];
+        var filter = new RowFilter(_database.Name, byStore, byStore);
+        Update(new PositionUpdate.FiltersRows(Peer, filter));
+        Update(new PositionUpdate.FiltersRows(Other, filter));
+        var sweep = new RowSweep(new RowRange(TestDatabase.Dogs, null, null, Ends: true), [new(Raft, 200)], 0, true, []);
+        _database.Commit(new CommitRequest.FilteredRows(filter, Peer, [], sweep));
+
+        var row = new CopiedChange(Records.Put("a", ("store", 1)), new(committedAt, Raft));
+        _database.Commit(new CommitRequest.FilteredRows(filter, Other, [new FilteredChange(row, false)], null));
+
+        Assert.Equal(isTaken, _database.Read("a") is not null);
+    }
+
     [Fact]
     public void A_node_should_wait_for_nothing_after_the_copy_of_an_empty_database()
     {
