@@ -276,7 +276,7 @@ internal static class QuarantineResolution
             return;
         }
 
-        foreach (var change in transaction.Changes) CopyResolution.Merge(group, new CopiedChange(change, transaction.Stamp));
+        foreach (var change in transaction.Changes) CopyResolution.Merge(group, new CopiedChange(change, transaction.Stamp), stored.Entry.Via);
     }
 
     /// <summary>

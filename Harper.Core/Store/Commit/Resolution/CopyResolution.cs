@@ -293,7 +293,7 @@ internal static class CopyResolution
     }
 
     /// <summary>Merges a row of a copy that was set aside.</summary>
-    public static void Merge(CommitGroup group, in CopiedChange copied)
+    public static void Merge(CommitGroup group, in CopiedChange copied, NodeName source)
     {
         if (TableChanges.FindOrMake(group, copied.Change.Table) is not { } table) return;
 
@@ -301,7 +301,8 @@ internal static class CopyResolution
         if (table.Definition.Declaration is not null && copied.Stamp.Version < table.Definition.Began) return;
         var row = group.Find(table, copied.Change.Key);
         if (UndecidedWrite.LeavesOut(group, row, copied.Stamp)) return;
-        Merge(group, row, copied, out _, isLate: Edges.LateWrites.MayBeRelayedLate(group, row, copied.Stamp));
+        var isRelayed = source != copied.Stamp.Origin;
+        Merge(group, row, copied, out _, isLate: isRelayed && Edges.LateWrites.MayBeRelayedLate(group, row, copied.Stamp));
     }
 
     /// <summary>Merges a change of a row that another node of ours has (rule 34).</summary>
