@@ -45,7 +45,7 @@ internal static class ReplicaChecks
 
     /// <summary>Whether a new replica of these tables has rows to wait for. No node waits for those of an edge.</summary>
     public static bool IsSourceOfRows(this IDatabaseHandle database, TableFilter tables) =>
-        database.Engine.Positions.RowFilters.All(peer => peer.Value.Edge == peer.Key)
+        !database.Engine.Positions.IsEdge
         && (!database.Replica().Allows(ReplicaUse.Copy) || database.Engine.Counts.Rows.Any(table => table.Value > 0 && tables.Allows(table.Key)));
 
     /// <summary>An unknown name may belong to a table of a database that is closed or incomplete, so it must not be reported as absent.</summary>

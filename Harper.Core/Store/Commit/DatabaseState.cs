@@ -105,8 +105,6 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public Edges.LostHubWrites LostHubWrites => field ??= new();
 
-    public CopiedCommits CopiedCommits => field ??= new();
-
     public CounterRunWriter RunWriter { get; } = new();
 
     /// <summary>Null: no bucket follows the database.</summary>

@@ -41,6 +41,7 @@ internal static class PositionMending
                 MetaKind.Given or MetaKind.LeftOut => positions with { Given = positions.Given.SetItem(state.Origins.Name(id), TableFilter.None) },
                 MetaKind.CopiedAt => positions with { CopiedAt = positions.CopiedAt.SetItem(state.Origins.Name(id), positions.Head) },
                 MetaKind.Hub => Edges.HubFollowing.SetNeedsCopy(positions, state.Origins.Name(id), true),
+                MetaKind.CopiedCommits => positions.RowFilters.Keys.Aggregate(positions, (each, hub) => Edges.HubFollowing.SetNeedsCopy(each, hub, true)),
                 MetaKind.RowsOwed => positions with { RowsOwed = positions.RowsOwed.SetItem(state.Origins.Name(id), double.PositiveInfinity) },
                 _ => positions,
             };

@@ -58,6 +58,8 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.LeftOut, before?.LeftOut, after.LeftOut, origins, WriteNames);
         if (after.ReceiptsFrom is { } vector && !ReferenceEquals(before?.ReceiptsFrom, vector))
             Put(batch, MetaKind.ReceiptsFrom, key, value, to => WriteVector(to, vector));
+        if (!ReferenceEquals(before?.CopiedCommits ?? [], after.CopiedCommits))
+            Put(batch, MetaKind.CopiedCommits, key, value, to => WriteCopiedCommits(to, after.CopiedCommits));
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
         if (!ReferenceEquals(before?.Missing, after.Missing)) WriteMissing(batch, after.Missing, key, value);
@@ -114,6 +116,7 @@ internal static class PositionsStore
             MetaKind.GivenWhole => positions with { GivenWhole = positions.GivenWhole.SetItem(origins.Name(origin), ReadParts(ref parser)) },
             MetaKind.LeftOut => positions with { LeftOut = positions.LeftOut.SetItem(origins.Name(origin), ReadNames(ref parser)) },
             MetaKind.ReceiptsFrom => positions with { ReceiptsFrom = ReadVector(ref parser) },
+            MetaKind.CopiedCommits => positions with { CopiedCommits = ReadCopiedCommits(ref parser) },
             MetaKind.MissingRows => positions with { Missing = ReadMissing(ref parser) },
             MetaKind.MayHaveLostRows => positions with
             {
@@ -204,6 +207,28 @@ internal static class PositionsStore
 
     private static HubProgress ReadHub(ref ByteParser parser) =>
         new(parser.Double(), parser.Number() != 0) { CheckedLossUpTo = parser.Left > 0 ? parser.Double() : 0 };
+
+    private static void WriteCopiedCommits(ByteBuilder to, ImmutableDictionary<int, CopiedCommit> byTable)
+    {
+        foreach (var (table, copied) in byTable)
+        {
+            to.Number(table).Text(copied.Hub.Value).Double(copied.Commit).Byte(copied.LastKey is null ? (byte)0 : (byte)1);
+            if (copied.LastKey is { } last) to.Number(last.Length).Bytes(last.Span);
+        }
+    }
+
+    private static ImmutableDictionary<int, CopiedCommit> ReadCopiedCommits(ref ByteParser parser)
+    {
+        var byTable = ImmutableDictionary.CreateBuilder<int, CopiedCommit>();
+        while (parser.Left > 0)
+        {
+            var (table, hub, commit) = ((int)parser.Number(), new NodeName(parser.Name()), parser.Double());
+            RecordKey? last = parser.Byte() == 0 ? null : new RecordKey(parser.Bytes(parser.Number()).ToArray());
+            byTable[table] = new CopiedCommit(hub, commit, last);
+        }
+
+        return byTable.ToImmutable();
+    }
 
     private static GivenCopy ReadGivenCopy(ref ByteParser parser) =>
         new(parser.Double(), parser.Double(), (int)parser.Number(), parser.Double() is > 0 and var open ? open : null, parser.Double(), parser.Number() != 0);

@@ -125,7 +125,7 @@ internal static class ReplicaTransitions
     public static bool HasExhaustedSources(ReplicationPositions positions, IReadOnlyCollection<NodeName> sources, bool isLeaf)
     {
         if (positions.Missing is not { } missing) return false;
-        var dependsOnHubs = isLeaf || positions.RowFilters.Any(peer => peer.Value.Edge != peer.Key);
+        var dependsOnHubs = isLeaf || positions.IsEdge;
         return sources.Count == 0 || (!dependsOnHubs && positions.Copy is null && sources.All(missing.Merged.Contains));
     }
 

@@ -227,6 +227,9 @@ public sealed record ReplicationPositions
     /// <summary>Peer → the filter on rows under which <see cref="Taken"/> and <see cref="Given"/> hold (rule 48).</summary>
     internal ImmutableDictionary<NodeName, Edges.RowFilter> RowFilters { get; init; } = [];
 
+    /// <summary>Whether this node is an edge of any peer.</summary>
+    internal bool IsEdge => !RowFilters.IsEmpty && RowFilters.Any(peer => peer.Value.Edge != peer.Key);
+
     /// <summary>Whether <see cref="HasOnlySomeRows"/> holds for any table.</summary>
     internal bool ReceivesFilteredRows => !RowFilters.IsEmpty && RowFilters.Any(peer => peer.Value.Edge != peer.Key && !peer.Value.Down.IsEmpty);
 
@@ -248,6 +251,9 @@ public sealed record ReplicationPositions
 
     /// <summary>How far this node has followed the hubs whose rows it takes by position: an edge its hubs, and a hub its peers.</summary>
     internal ImmutableDictionary<NodeName, HubProgress> Hubs { get; init; } = [];
+
+    /// <summary>On an edge: table id → how far the last copy from a hub has brought that table's Raft commits.</summary>
+    internal ImmutableDictionary<int, CopiedCommit> CopiedCommits { get; init; } = [];
 
     /// <summary>On a node with a filter on rows: the last position that has left the log. The floor tells only versions, which may be far older.</summary>
     internal double TrimmedTo { get; init; }

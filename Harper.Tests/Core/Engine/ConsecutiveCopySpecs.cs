@@ -75,9 +75,11 @@ public sealed class ConsecutiveCopySpecs : IDisposable
     }
 
     [Theory]
-    [InlineData(150, false)]
-    [InlineData(250, true)]
-    public void An_edge_should_take_a_committed_row_from_a_slower_hub_only_if_it_is_newer_than_the_copy(double committedAt, bool isTaken)
+    [InlineData(150, false, false)]
+    [InlineData(150, true, false)]
+    [InlineData(250, false, true)]
+    [InlineData(250, true, true)]
+    public void An_edge_should_take_a_committed_row_from_a_slower_hub_only_if_it_is_newer_than_the_copy(double committedAt, bool restarts, bool isTaken)
     {
         ImmutableDictionary<TableName, RowCondition> byStore = [new(TestDatabase.Dogs, new RowCondition("store", ["1"]))];
         var filter = new RowFilter(_database.Name, byStore, byStore);
@@ -85,11 +87,30 @@ public sealed class ConsecutiveCopySpecs : IDisposable
         Update(new PositionUpdate.FiltersRows(Other, filter));
         var sweep = new RowSweep(new RowRange(TestDatabase.Dogs, null, null, Ends: true), [new(Raft, 200)], 0, true, []);
         _database.Commit(new CommitRequest.FilteredRows(filter, Peer, [], sweep));
+        if (restarts) _database.Reopen();
 
         var row = new CopiedChange(Records.Put("a", ("store", 1)), new(committedAt, Raft));
         _database.Commit(new CommitRequest.FilteredRows(filter, Other, [new FilteredChange(row, false)], null));
 
         Assert.Equal(isTaken, _database.Read("a") is not null);
+    }
+
+    [Fact]
+    public void A_restarted_edge_should_take_from_a_slower_hub_only_the_rows_that_an_interrupted_copy_has_not_reached()
+    {
+        ImmutableDictionary<TableName, RowCondition> byStore = [new(TestDatabase.Dogs, new RowCondition("store", ["1"]))];
+        var filter = new RowFilter(_database.Name, byStore, byStore);
+        Update(new PositionUpdate.FiltersRows(Peer, filter));
+        Update(new PositionUpdate.FiltersRows(Other, filter));
+        var range = new RowRange(TestDatabase.Dogs, null, Records.Put("m").Key, Ends: false);
+        _database.Commit(new CommitRequest.FilteredRows(filter, Peer, [], new RowSweep(range, [new(Raft, 200)], 0, true, [])));
+        _database.Reopen();
+
+        string[] keys = ["a", "z"];
+        var rows = keys.Select(key => new FilteredChange(new CopiedChange(Records.Put(key, ("store", 1)), new(150, Raft)), false));
+        _database.Commit(new CommitRequest.FilteredRows(filter, Other, [.. rows], null));
+
+        Assert.Equal(["z"], keys.Where(key => _database.Read(key) is not null));
     }
 
     [Fact]

@@ -148,7 +148,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     /// <summary>A session with write intents checks constraints, and so needs all rows of all tables.</summary>
     public bool ExchangesAllTables(IDatabaseHandle database) => !MayLackTables(database)
-        && database.Engine.Positions.RowFilters.All(peer => peer.Value.Edge == peer.Key)
+        && !database.Engine.Positions.IsEdge
         && (consensus.OtherVoters is not null
             || view.Current.Plan.Peers.Values.Any(peer => peer.Links.GetValueOrDefault(database.Name)?.Sends == TableFilter.All));
 

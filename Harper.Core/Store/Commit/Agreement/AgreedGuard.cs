@@ -18,16 +18,6 @@ internal sealed class AgreedGuard : WriteGuard
     /// <summary>An expired row must outlast a clock that is ahead, or its node would give its key away early.</summary>
     public override double GraceMs => Eviction.RenewalMs;
 
-    /// <summary>
-    /// Whether a hub brings a row that the edge has lost since, because it is slower than another or repeats its log after a reconnect. Decided changes
-    /// have one order, so the stream that has raised the vector has told all about them, and a current read must not see the row again.
-    /// </summary>
-    public static bool HasLeftEdge(CommitGroup group, List<CopiedChange> changes) =>
-        group.Positions is { Copy: null } positions
-        && changes.TrueForAll(each => Agreement.AgreedOrigin.Is(each.Stamp.Origin) && each.Change.Kind is ChangeKind.Put or ChangeKind.Patch
-            && each.Stamp.Version <= positions.Through.GetValueOrDefault(each.Stamp.Origin))
-        && positions.RowFilters.Keys.All(hub => positions.Taken.GetValueOrDefault(hub)?.Allows(changes[0].Change.Table) != false);
-
     /// <summary>Whether a copy from this hub would bring an edge rows from before its last Raft commit, which no vector would show there (rule 49).</summary>
     public static bool IsBehindEdge(ReplicationPositions positions, DatabaseCatalog catalog, Edges.RowFilter filter, IEnumerable<Stamp> edgeVector)
     {

@@ -1,35 +1,47 @@
 using Harper.Core.Agreement;
 using Harper.Core.Edges;
 using Harper.Core.Identity;
-using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// Remembers up to which Raft commit a hub's copy has brought an edge the rows of a filtered table (rule 50). The edge's vector may still be behind that
-/// commit, so a slower hub could bring back a row that has left the filter since. The stream after the copy would not remove that row again.
+/// Keeps an edge from applying a Raft commit whose result it has already received, by a stream or by a copy (rules 49, 50). A hub that is slower than
+/// another, or that repeats its log after a reconnect, could otherwise bring back a row that has left the filter since.
 /// </summary>
-internal sealed class CopiedCommits
+internal static class CopiedCommits
 {
-    private readonly Dictionary<int, Progress> _byTable = [];
-
-    public void OnRange(TableState table, NodeName hub, RowSweep sweep)
+    /// <summary>The edge's vector may stay behind the copy for some time, so the position is stored with the copied rows.</summary>
+    public static void OnRange(CommitGroup group, TableState table, NodeName hub, RowSweep sweep)
     {
         var (range, commit) = (sweep.Range, AgreedOrigin.LatestIn(sweep.Vector));
-        if (commit > 0 && range is not { UpTo: null, Ends: false }) _byTable[table.Id] = new(hub, commit, range.Ends ? null : range.UpTo);
+        if (commit <= 0 || range is { UpTo: null, Ends: false }) return;
+
+        var known = group.Positions.CopiedCommits;
+        var dropped = known.Keys.Where(id => group.State.ById.GetValueOrDefault(id) is null or { IsDropped: true });
+        var reached = new CopiedCommit(hub, commit, range.Ends ? null : range.UpTo);
+        group.Positions = group.Positions with { CopiedCommits = known.RemoveRange(dropped).SetItem(table.Id, reached) };
     }
 
-    /// <summary>Whether another hub's copy has already shown the result of these changes to one row.</summary>
-    public bool Include(CommitGroup group, TableState table, NodeName hub, List<CopiedChange> changes)
+    /// <summary>Whether the edge already has the result of these changes to one row.</summary>
+    public static bool AreSuperseded(ReplicationPositions positions, TableState table, NodeName hub, List<CopiedChange> changes)
     {
-        if (!_byTable.TryGetValue(table.Id, out var copied) || copied.Hub == hub || group.Positions.Copy?.Source == hub) return false;
-        if (copied.LastKey?.CompareTo(changes[0].Change.Key) < 0) return false;
-        return changes.TrueForAll(each =>
-            AgreedOrigin.Is(each.Stamp.Origin) && each.Stamp.Version <= copied.Commit && each.Change.Kind is ChangeKind.Put or ChangeKind.Patch);
+        if (!changes.TrueForAll(each => AgreedOrigin.Is(each.Stamp.Origin) && each.Change.Kind is ChangeKind.Put or ChangeKind.Patch)) return false;
+        return AreInVector(positions, changes) || AreInCopy(positions, table, hub, changes);
     }
 
-    /// <param name="LastKey">Null: the copy has passed the whole table.</param>
-    private sealed record Progress(NodeName Hub, double Commit, RecordKey? LastKey);
+    /// <summary>Commits have one order, so the stream that has raised the vector has reported all their effects.</summary>
+    private static bool AreInVector(ReplicationPositions positions, List<CopiedChange> changes) =>
+        positions.Copy is null
+        && changes.TrueForAll(each => each.Stamp.Version <= positions.Through.GetValueOrDefault(each.Stamp.Origin))
+        && positions.RowFilters.Keys.All(hub => positions.Taken.GetValueOrDefault(hub)?.Allows(changes[0].Change.Table) != false);
+
+    private static bool AreInCopy(ReplicationPositions positions, TableState table, NodeName hub, List<CopiedChange> changes)
+    {
+        if (!positions.CopiedCommits.TryGetValue(table.Id, out var copied) || copied.Hub == hub || positions.Copy?.Source == hub) return false;
+        if (copied.LastKey?.CompareTo(changes[0].Change.Key) < 0) return false;
+        return changes.TrueForAll(each => each.Stamp.Version <= copied.Commit);
+    }
 }

@@ -219,15 +219,12 @@ internal sealed class DraftResolution
             if (table.HasLocalConstraints && _schema is not null) continue;
             if (table is { IsAgreed: false, Declaration: not null })
                 return new(CommitRejection.ConditionFailed, $"The consistency of table '{table.Name}' {WriteCondition.StaleRead}");
-            if (!table.IsAgreed || !covered.Allows(table.Name) || (!_group.Positions.RowFilters.IsEmpty && HasOnlySomeRows(table.Name)))
+            if (!table.IsAgreed || !covered.Allows(table.Name) || _group.Positions.HasOnlySomeRows(table.Name))
                 return new(CommitRejection.Overloaded, $"{_group.State.Self} leads, but does not have all of '{table.Name}' yet, so nothing was written");
         }
 
         return null;
     }
-
-    private bool HasOnlySomeRows(Identity.TableName table) =>
-        _group.Positions.RowFilters.Values.Any(filter => filter.Edge == _group.State.Self && filter.Down.ContainsKey(table));
 
     private CommitResult.Rejected? Refuse(PendingRow row, in Change change, Stamp stamp)
     {

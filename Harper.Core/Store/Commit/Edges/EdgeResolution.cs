@@ -267,7 +267,7 @@ internal static class EdgeResolution
                 return changes;
         }
 
-        if (isEdge && (AgreedGuard.HasLeftEdge(group, changes) || group.State.CopiedCommits.Include(group, table, via, changes))) return [];
+        if (isEdge && CopiedCommits.AreSuperseded(group.Positions, table, via, changes)) return [];
         if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
         if (HubTakes(condition, table, before, changes, group.Now, isRow)) return LateWrites.QuarantineBelowSum(group, table, before, changes) ? [] : changes;
 

@@ -20,7 +20,7 @@ internal static class EdgeSweep
     {
         var range = sweep.Range;
         if (!group.State.Tables.TryGetValue(range.Table, out var table) || !table.Definition.Allows(TableFeature.RowFilter)) return 0;
-        group.State.CopiedCommits.OnRange(table, request.Via, sweep);
+        CopiedCommits.OnRange(group, table, request.Via, sweep);
         var listed = request.Changes.Select(each => each.Copied.Change.Key).ToHashSet();
         var isAhead = range is { UpTo: null, Ends: false };
         RemoveTombstonesOfLostWrites(group, table, request, sweep);

@@ -104,7 +104,7 @@ internal abstract class RowRules
 
     protected static IEnumerable<(PendingRow Row, Row Current)> DueToSettle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
-        var isOfEdge = group.Positions.RowFilters.Values.Any(filter => filter.Edge == group.State.Self && filter.Down.ContainsKey(table.Name));
+        var isOfEdge = group.Positions.HasOnlySomeRows(table.Name);
         Predicate<Keys.RecordKey>? waits = isOfEdge ? key => WaitsOnEdge(group, group.Find(table, key)) : null;
         foreach (var key in MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, quietTo, most, waits))
         {

@@ -41,6 +41,7 @@ internal enum MetaKind : byte
     RowsOwed,
     ReceiptsFrom,
     Hub,
+    CopiedCommits,
     Seeded = 50,
     Run,
     EarlierRuns,

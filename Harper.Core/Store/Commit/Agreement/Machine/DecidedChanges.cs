@@ -191,8 +191,7 @@ internal sealed class DecidedChanges(DatabaseName name)
             if (!_waiting.TryPeek(out var first) || !DueIn(database.Catalog).IsEmpty) return null;
 
             // A voter that has just become an edge must not store the rows of others. Its hubs send it its own.
-            var isEdge = database.Positions.RowFilters is { IsEmpty: false } filters && filters.Any(each => each.Value.Edge != each.Key);
-            if ((isEdge || first.Last == _startBeforeVote) && Term is not { IsLeading: true }) return null;
+            if ((database.Positions.IsEdge || first.Last == _startBeforeVote) && Term is not { IsLeading: true }) return null;
             if (SnapshotRules.DefersRaftEntries(database.Positions, first.Last.Origin)) return null;
             List<Decision> entries = [];
             foreach (var entry in _waiting)
