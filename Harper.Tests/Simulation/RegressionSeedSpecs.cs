@@ -652,6 +652,12 @@ public sealed class RegressionSeedSpecs
         + "CounterRuns,Sql,Swarm")]
     // A slower hub brought an edge a committed row that had left its filter before the copy from the other hub.
     [InlineData("394297973:Eventual,Ddl,Edges,Snapshots,SmallThresholds,Trim,Join,Restore,FilterChanges,Partitions,Crashes,NodeLoss,Swarm")]
+    // A rewrite finds the duplicate of a write that was checked only against the snapshot.
+    [InlineData("772577484:Ddl,Snapshots,Trim,Restore,Partitions,Stalls,Crashes,FullDisk,DiskRollback,NodeLoss,Sql,Swarm")]
+    // A hub with a full disk could not record that it owes its edge a copy, and the stream failed.
+    [InlineData("772582209:FullySharded,ShardByValue,HotCounter,GuardedShards,Edges,Trim,Purge,Join,Partitions,Crashes,FullDisk,Swarm")]
+    // An edge applied a rename during its copy, and a repairing hub stored the rows in the wrong table.
+    [InlineData("772583249:Ddl,Edges,AsyncDurability,Trim,Purge,Verify,Partitions,Crashes,ClockJumps,FullDisk,Corruption,CounterRuns,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -150,12 +150,19 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         return row.LastWriteOf(hub) is var last && last != default ? last : null;
     }
 
+    /// <summary>
+    /// An edge's copy has no declarations, and its vector need not show a rename. A hub that lacks the rename would store the rows in another table, and
+    /// one that has it ignores them.
+    /// </summary>
+    private bool HasUnsafeName(TableDefinition table) => !_toEdge && table.RenamedAt > 0;
+
     private bool Limits(TableDefinition table) => filter.Limits(table.Name, _toEdge);
 
     private sealed class Sifted(FilteredCopy copy, ICopiedRows rows, IReadView view) : ICopiedRows
     {
         public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes)
         {
+            if (copy.HasUnsafeName(table)) return 0;
             if (!copy.Limits(table) || copy.Passes(table, row)) return rows.Add(table, key, row, changes);
             if (!table.Allows(TableFeature.RowFilter)) return 0;
             var (given, ofHub) = (copy.GivenTo(view, table, key, row), copy.LeftByEarlierFilter(table, row));

@@ -117,9 +117,9 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
         SqlAnswer.ConnectionLost => server.HasEnded,
         "55P03" => transaction.HasLockTimeout,
 
-        // A large transaction sends its buffered rows to the leader at a savepoint, or before a further write.
+        // A large transaction sends its buffered rows to the leader at a savepoint, or before a further write or a rewrite.
         "23505" when statement == SqlStatement.Savepoint => ErrorsOfCommit().Contains(state),
-        "23505" => statement.Text.Split(' ')[0] is "INSERT" or "UPDATE" or "DELETE" && HasUncheckedParent(),
+        "23505" => statement.Text.Split(' ')[0] is "INSERT" or "UPDATE" or "DELETE" or "ALTER" && HasUncheckedParent(),
 
         // An edge cannot cascade in tables that have just become strongly consistent.
         "0A000" when server.Node is { Role: NodeRole.Edge, Engine.Catalog.HasLocalLocks: false } => statement.Text.Split(' ')[0] is "COMMIT" or "DELETE",

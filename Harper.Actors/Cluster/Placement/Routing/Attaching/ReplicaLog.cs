@@ -114,11 +114,11 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         var positions = database.Engine.Positions;
         if (positions.OwesRowsAfter(kept.Peer, plan.RowsAfter) && !plan.ByPosition(positions).IsNone) throw CopyIsDue();
         if (_completing is not null || !_owed.AwaitsMember || !_owed.AreAllBack(tables)) return false;
-        _completing = OweCopyAsync();
+        _completing = tables.FirstOrDefault() is { } table ? kept.TryAsync(table, OweCopyAsync(), _ => null) : OweCopyAsync()!;
         return true;
     }
 
-    private async Task<Completed?> OweCopyAsync()
+    private async Task<Completed> OweCopyAsync()
     {
         await _owed.StoreAsync(isDue: true).ConfigureAwait(false);
         throw CopyIsDue();
