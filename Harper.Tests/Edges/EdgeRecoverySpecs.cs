@@ -174,6 +174,21 @@ public sealed class EdgeRecoverySpecs
     }
 
     [Fact]
+    public void A_hub_should_not_relay_a_copied_row_of_a_raft_commit_to_a_full_replica()
+    {
+        var hub = Open(Hub);
+        var row = new CopiedChange(Support.Records.Put("k", ("store", 1)) with { Table = Table }, new(Now - 10, new NodeName("agreed~000000000001")));
+        hub.Commit([new CommitRequest.CopyChunk([row], CopyFrom(Other))], Now);
+        var plan = new SendPlan(0, [], ByVersion: true, OnlyStarts: false, [], Ends: [], TableFilter.All);
+        var logged = hub.ReadLog(0, int.MaxValue);
+
+        var sent = new LogSelection(plan, Hub).Select(logged, hub.Catalog, [], drained: true).Send;
+
+        Assert.Single(logged.Transactions);
+        Assert.Empty(sent);
+    }
+
+    [Fact]
     public void A_hub_should_relay_a_copied_increment_that_it_had_rejected()
     {
         var (hub, stamp) = (Open(Hub), new Stamp(Now - 10, Edge));

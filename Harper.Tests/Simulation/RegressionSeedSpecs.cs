@@ -658,6 +658,10 @@ public sealed class RegressionSeedSpecs
     [InlineData("772582209:FullySharded,ShardByValue,HotCounter,GuardedShards,Edges,Trim,Purge,Join,Partitions,Crashes,FullDisk,Swarm")]
     // An edge applied a rename during its copy, and a repairing hub stored the rows in the wrong table.
     [InlineData("772583249:Ddl,Edges,AsyncDurability,Trim,Purge,Verify,Partitions,Crashes,ClockJumps,FullDisk,Corruption,CounterRuns,Swarm")]
+    // A hub relayed the rows of an interrupted copy to a full replica, which showed them without their Raft commit.
+    [InlineData("804209599:Ddl,Edges,Snapshots,Trim,Purge,Join,Partitions,Crashes,FullDisk,Corruption,RaftLogs,Swarm")]
+    // A rolled-back edge kept the staging table of a filtered table.
+    [InlineData("804264544:Ddl,Edges,Purge,Resync,Join,Restore,Crashes,Corruption,DiskRollback,CounterRuns")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

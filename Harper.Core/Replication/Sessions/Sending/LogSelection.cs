@@ -212,10 +212,10 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     {
         var origin = Plan.AskedAs(entry.Stamp.Origin);
         var start = Plan.Starts.GetValueOrDefault(origin);
+        var isCopiedForEdges = entry.Changes is [{ Note.Kind: Edges.RowNoteKind.CopiedForEdges }] && Plan is { ByVersion: true, Rows: null };
+        if (isCopiedForEdges && (entry.Stamp.Version <= start || AgreedOrigin.Is(entry.Stamp.Origin))) return false;
         if (entry.Stamp.Version <= start && Plan is { ByVersion: true, Rows: null })
         {
-            if (entry.Changes is [{ Note.Kind: Edges.RowNoteKind.CopiedIncrement }]) return false;
-
             // A peer that lacked an earlier entry of this edge had excluded it, so its confirmations do not cover the later ones.
             // Neither do they cover the withheld writes that are logged ahead of the first entry that it lacks.
             var leadsLackedEntry = double.IsNaN(entry.Previous) && entry.Position > Math.Max(start, SettledTo) && start < Through.GetValueOrDefault(origin);

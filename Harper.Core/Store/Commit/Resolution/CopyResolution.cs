@@ -349,7 +349,8 @@ internal static class CopyResolution
 
             // Peers that read this log have passed over a change that this hub has refused.
             var wasRefused = stamp.Version > group.Positions.SettledTo && RepeatedChanges.IsSetAside(group, stamp, row);
-            var kind = !isForAllPeers && !wasRefused && Counter.HasAdd(copied.Change.Value) ? Edges.RowNoteKind.CopiedIncrement : Edges.RowNoteKind.None;
+            var harmsOtherPeers = Counter.HasAdd(copied.Change.Value) || Agreement.AgreedOrigin.Is(stamp.Origin);
+            var kind = !isForAllPeers && !wasRefused && harmsOtherPeers ? Edges.RowNoteKind.CopiedForEdges : Edges.RowNoteKind.None;
             if (!watched.IsDefault) logged = logged with { Note = Edges.RowNote.Of(watched, before, row.Current, stamp) with { Kind = kind } };
             group.Log(stamp, RemoteResolution.Unordered, null, [logged]);
         }

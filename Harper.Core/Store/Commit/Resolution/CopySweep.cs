@@ -139,7 +139,10 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
         {
             if (declared.StagedAs is not { } stage || copy.Purges?.HasStage(new TableName(stage)) != false) continue;
             var row = group.Find(group.State.Tables[HiddenTables.Schema], KeyCodec.FromText(declared.RowKey));
-            if (WasDeleted(row.Current, VectorOf(new TableName(stage)))) group.Replace(row, null);
+
+            // An edge gets only some rows of a filtered stage, but its declaration in any case.
+            var isFiltered = group.Positions.HasOnlySomeRows(HiddenTables.TargetOf(new TableName(stage)));
+            if (WasDeleted(row.Current, VectorOf(isFiltered ? HiddenTables.Schema : new TableName(stage)))) group.Replace(row, null);
         }
     }
 

@@ -29,10 +29,10 @@ internal enum RowNoteKind : byte
     FollowsUnsent = 16,
 
     /// <summary>
-    /// A copy has brought this increment, and it is logged for the edges. Any other peer whose vector covers it may have folded it, and could not tell it
-    /// from a late one.
+    /// A copy has brought this change, and it is logged only for the edges. Another peer could not tell an increment that it has folded from a late one,
+    /// and would show a row of a Raft commit without the rest of that commit.
     /// </summary>
-    CopiedIncrement = 32,
+    CopiedForEdges = 32,
 }
 
 /// <summary>
