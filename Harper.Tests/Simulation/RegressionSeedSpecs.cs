@@ -662,6 +662,10 @@ public sealed class RegressionSeedSpecs
     [InlineData("804209599:Ddl,Edges,Snapshots,Trim,Purge,Join,Partitions,Crashes,FullDisk,Corruption,RaftLogs,Swarm")]
     // A rolled-back edge kept the staging table of a filtered table.
     [InlineData("804264544:Ddl,Edges,Purge,Resync,Join,Restore,Crashes,Corruption,DiskRollback,CounterRuns")]
+    // A restored hub did not notice the rollback of its edge, which kept a rejected row.
+    [InlineData("995060287:Ddl,Edges,Snapshots,Trim,Purge,Join,Restore,Partitions,Stalls,Crashes,ClockJumps,DiskRollback,CounterRuns,Swarm")]
+    // A hub accepted the pin of an increment that it had rejected, and a deleted row came back.
+    [InlineData("995082621:Ddl,Edges,SmallThresholds,CounterRuns,WithheldWrites,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

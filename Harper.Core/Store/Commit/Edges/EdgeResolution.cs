@@ -176,6 +176,9 @@ internal static class EdgeResolution
         // The edge has not heard of the delete. A copied row that loses against it would leave nothing in the log that tells the edge.
         if (before is not null && changes.TrueForAll(copied => copied.Stamp < before.Base)) return false;
 
+        // The pin of a rejected increment would bring a deleted row back.
+        if (changes is [var only] && CounterRuns.IsPin(only.Change) && before?.Adds.Any(add => add.Stamp.Origin == only.Stamp.Origin) != true) return false;
+
         // A hub that has no row may only be behind another hub.
         return condition.StandingOf(Merged(table, before, changes)) != Standing.Foreign || (isRow && first.Change.Kind == ChangeKind.Put);
     }
