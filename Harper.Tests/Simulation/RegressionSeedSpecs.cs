@@ -666,6 +666,9 @@ public sealed class RegressionSeedSpecs
     [InlineData("995060287:Ddl,Edges,Snapshots,Trim,Purge,Join,Restore,Partitions,Stalls,Crashes,ClockJumps,DiskRollback,CounterRuns,Swarm")]
     // A hub accepted the pin of an increment that it had rejected, and a deleted row came back.
     [InlineData("995082621:Ddl,Edges,SmallThresholds,CounterRuns,WithheldWrites,RaftLogs,Swarm")]
+    // A repaired hub copied from its edges and its peers in turn, forever.
+    [InlineData("966080498:Ddl,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Restore,Crashes,ClockJumps,FullDisk,ReadErrors,Corruption,"
+        + "DiskRollback,CounterRuns,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

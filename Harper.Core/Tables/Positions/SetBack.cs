@@ -134,9 +134,7 @@ public static class SetBack
         var isFirst = PeerMarks.RecoversOwn(before, self) || before is { SetBackAt: not null, Missing.Cause: MissingCause.Repair };
         var (lostTo, recoveredTo) = (before.Floor.GetValueOrDefault(self), copy.Vector.GetValueOrDefault(self));
         var isShort = recoveredTo < (isFirst ? lostTo : Math.Min(lostTo, before.OwnWritesAt.GetValueOrDefault(copy.Source)));
-
-        // A restored or repaired hub has forgotten the incarnations of its edges, so it would not notice that one of them was rolled back too.
-        var asksEdges = isShort || before.SetBackAt is not null || (PeerMarks.RecoversOwn(before, self) && positions.FilterOfEdge(copy.Source) is not null);
+        var asksEdges = isShort || (PeerMarks.RecoversOwn(before, self) && positions.FilterOfEdge(copy.Source) is not null);
 
         // A write after a restore is newer than the lost ones, so it hides them in the claim of a peer that receives it first.
         var hidesClaims = before is { SetBackAt: { } restoredAt, Missing.Cause: MissingCause.Restore }

@@ -38,7 +38,7 @@ internal static class EdgeSweep
 
             if (!isKnown)
             {
-                if (current.Stamps.Any(sweep.IsDeferred) || IsAheadOfVector(group, sweep, row))
+                if (current.Stamps.Any(sweep.IsDeferred) || IsAheadOfVector(group, sweep, row) || AwaitsRecovery(group, sweep, current))
                     group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
                 continue;
             }
@@ -79,6 +79,13 @@ internal static class EdgeSweep
     private static bool IsAheadOfVector(CommitGroup group, RowSweep sweep, PendingRow row) =>
         (group.Positions.RowFilters.Count == 1 || sweep.Receipts.ContainsKey(row.Key))
         && row.Current!.Stamps.Any(stamp => stamp.Origin != group.State.Self && stamp.Version > sweep.Vector.GetValueOrDefault(stamp.Origin));
+
+    /// <summary>
+    /// Whether the hub's vector will vouch for the edge's last write to the row once the edge has recovered from a rollback. A hub that was restored
+    /// does not notice that rollback, and would not check the row again.
+    /// </summary>
+    private static bool AwaitsRecovery(CommitGroup group, RowSweep sweep, Row row) =>
+        PeerMarks.RecoversOwn(group.Positions, group.State.Self) && row.LastWriteOf(group.State.Self).Version is > 0 and var last && last <= sweep.TakenUpTo;
 
     /// <summary>The hub's vector passes over such a write, so the hub lacks it until it has confirmed this edge's copy after the recovery.</summary>
     private static bool HasWriteBelowLostOnes(CommitGroup group, CommitRequest.FilteredRows request, Row row, double receipt)
