@@ -669,6 +669,13 @@ public sealed class RegressionSeedSpecs
     // A repaired hub copied from its edges and its peers in turn, forever.
     [InlineData("966080498:Ddl,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Restore,Crashes,ClockJumps,FullDisk,ReadErrors,Corruption,"
         + "DiskRollback,CounterRuns,Swarm")]
+    // A restored node purged the tombstone of an expired row too early, and its patch brought old values back on its peers.
+    [InlineData("966108557:Expiry,Edges,Snapshots,Purge,Verify,Join,Restore,FilterChanges,Partitions,DiskRollback,CounterRuns,Swarm")]
+    // A hub withheld the writes of a removed replica from its edge, because the model kept that replica's report.
+    [InlineData("966132819:Eventual,FullySharded,HotCounter,Edges,DeferredSync,Trim,Purge,Resync,Verify,Join,FilterChanges,Partitions,Crashes,FullDisk,"
+        + "ReadErrors,NodeLoss,CounterRuns,Swarm")]
+    // A late put split the run of an edge that no longer had the row, and a hub that had copied the run lost increments.
+    [InlineData("966138966:Expiry,Leaves,Edges,SmallThresholds,Trim,Purge,Partitions,Stalls,FullDisk,CounterRuns,WithheldWrites,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -37,7 +37,7 @@ internal sealed class SimulatedHolder : IHolders, IClock
 
     public double NowMs => Node.Now;
 
-    public bool IsPeer(NodeName node) => node != Self;
+    public bool IsPeer(NodeName node) => node != Self && !_world.Cluster.Removed.Contains(node);
 
     public bool HandsOver(SpreadTable table) => _world.Drained.Contains(Self);
 
@@ -60,7 +60,7 @@ internal sealed class SimulatedHolder : IHolders, IClock
     public void Work(int job) => _world.Cluster.Calls.Watch(job switch
     {
         0 => Table.StepAsync(CancellationToken.None),
-        1 => Table.Routed.Steering.StepAsync(),
+        1 => SteerAsync(),
         2 when _tending.IsCompleted => _tending = Table.Routed.Deliveries.TendAsync(),
         3 when Table.IsAttached => Table.Attachment.PollAsync(isDue: true, CancellationToken.None),
         > 2 when !Table.IsAttached && _world.Known[job - 3].Self is var peer && peer != Self && _polled.Add(peer) => PollAsync(peer),
@@ -69,6 +69,13 @@ internal sealed class SimulatedHolder : IHolders, IClock
 
     private HolderState StateOf(NodeName node) => node == Self || _present.Contains(node) ? HolderState.Present
         : NowMs - _heardAt.GetValueOrDefault(node, _started) > LostAfterMs ? HolderState.Lost : HolderState.Away;
+
+    private Task SteerAsync()
+    {
+        if (!Table.IsAttached)
+            foreach (var removed in _world.Cluster.Removed) Table.Routed.Hear(removed, null);
+        return Table.Routed.Steering.StepAsync();
+    }
 
     private async Task PollAsync(NodeName peer)
     {

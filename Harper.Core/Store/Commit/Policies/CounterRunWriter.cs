@@ -30,7 +30,7 @@ internal sealed class CounterRunWriter
 
     private double _lastWritten;
 
-    /// <summary>Logs the pins of a group as transactions of this node. A node that got a run by a copy cannot split it without them.</summary>
+    /// <summary>Logs the pins of a group. A node that got a run by a copy cannot split it without them.</summary>
     public void LogPins(CommitGroup group)
     {
         if (group.Scratch.Pins.Count == 0) return;
@@ -40,11 +40,18 @@ internal sealed class CounterRunWriter
             // The assignment may have been rolled back or overwritten since.
             if (row.Table.IsDropped || row.Current is not { } current || !NeedsPin(current, first)) continue;
             if (!WritesRuns(group, row.Table)) continue;
+            var patch = new Change(row.Table.Name, row.Key, ChangeKind.Patch, CounterRuns.PinOf(current, first));
+            var pin = patch.Expiring(current.ExpiresAt, current.ExpirySource);
+            if (first.Stamp.Origin != group.State.Self)
+            {
+                RemoteResolution.Apply(group, new Transaction(first.Stamp, null, [pin]), RemoteResolution.Unordered);
+                continue;
+            }
+
             var stamp = new Stamp(group.NextVersion, group.State.Self);
             _lastWritten = stamp.Version;
             var changes = new TransactionChanges(group, group.BeginTransaction());
-            var pin = new Change(row.Table.Name, row.Key, ChangeKind.Patch, CounterRuns.PinOf(current, first));
-            changes.Add(row, pin.Expiring(current.ExpiresAt, current.ExpirySource));
+            changes.Add(row, pin);
             group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), user: null, changes.ApplyAll(stamp, out _));
             RemoteResolution.AdvanceThrough(group, stamp, under: null);
         }
@@ -103,7 +110,10 @@ internal sealed class CounterRunWriter
         if (current.Adds.Any(add => CounterRuns.AreSame(add, listed) && add.Stamp < listed.Stamp)) return;
         var first = group.Receipts.Increments.FirstAfter(row, listed, assignment);
         group.Replace(row, current with { Adds = CounterRuns.With(current.Adds, first) });
-        if (first.Stamp.Origin == group.State.Self && !first.IsPinned) group.Scratch.Pins.Add((row, first));
+
+        // An edge does not receive the assignment if the row has left its filter, so its hub pins the increment.
+        var isOfEdge = first.Stamp < listed.Stamp && group.Positions.FilterOfEdge(first.Stamp.Origin)?.Down.ContainsKey(row.Table.Name) == true;
+        if ((first.Stamp.Origin == group.State.Self || isOfEdge) && !first.IsPinned) group.Scratch.Pins.Add((row, first));
     }
 
     /// <summary>Sharded tables sum their counters in their own way (rule 46).</summary>

@@ -189,7 +189,7 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
 
             // The source may only have purged an expired row that other nodes still have. The tombstone makes this node write a patch as a put (rule 10).
             var isExpired = row.Current.HasValues && row.Current.ExpiresAt <= group.Now && !Agreement.AgreedOrigin.Is(origin);
-            group.Replace(row, isExpired ? new Row(row.Current.Latest, false, Values.EncodedRecord.Empty, [], [], group.Now) : null);
+            group.Replace(row, isExpired ? Eviction.NextStep(row.Current, group.Now) : null);
             group.State.NoteUnlogged(table.Name);
             _rows++;
             _bytes += rows.Value.Length;
