@@ -676,6 +676,10 @@ public sealed class RegressionSeedSpecs
         + "ReadErrors,NodeLoss,CounterRuns,Swarm")]
     // A late put split the run of an edge that no longer had the row, and a hub that had copied the run lost increments.
     [InlineData("966138966:Expiry,Leaves,Edges,SmallThresholds,Trim,Purge,Partitions,Stalls,FullDisk,CounterRuns,WithheldWrites,Swarm")]
+    // A hub and its edge were rolled back to before a filter change, and a deleted row came back.
+    [InlineData("354213358:Edges,Purge,Resync,Verify,FilterChanges,Partitions,DiskRollback,NodeLoss,Swarm")]
+    // A hub applied the logged writes of a copy that it had not asked for, and a deleted row came back.
+    [InlineData("354120574:Edges,Trim,Purge,Join,Restore,Partitions,Corruption,NodeLoss,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

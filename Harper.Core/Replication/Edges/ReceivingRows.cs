@@ -20,6 +20,9 @@ internal static class ReceivingRows
     {
         var context = step.Context;
         if (context.Rows is not { } filter || (section.Range is { } range && !(step.State.TakesRows && Takes(step, range.Table)))) return;
+
+        // Without the start of an edge's copy, the writer could not tell that its logged writes belong to purged rows.
+        if (context.IsFromEdge && step.Copying.IsIgnoring) return;
         var changes = ImmutableArray.CreateBuilder<FilteredChange>(section.Changes.Length);
         var receipts = ImmutableDictionary.CreateBuilder<RecordKey, double>();
         foreach (ref readonly var received in section.Changes.AsSpan())

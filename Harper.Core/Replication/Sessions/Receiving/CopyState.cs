@@ -70,6 +70,9 @@ internal sealed record CopyState
     /// <summary>The last request allowed a snapshot in place of the rows.</summary>
     public bool AcceptsSnapshot { get; init; }
 
+    /// <summary>The last copy that the peer has begun is not the one that this node waits for, so its data is discarded.</summary>
+    public bool IsIgnoring { get; init; }
+
     /// <summary>What has come of that snapshot. Null unless the stage is Running, and once the source sends rows after all.</summary>
     public Snapshots.SnapshotProgress? Snapshot { get; init; }
 

@@ -23,6 +23,7 @@ internal static class ReceivingCopy
         IsResync = step.Wish.IsResync,
         Since = request.Since,
         AcceptsSnapshot = request.Frame.Entries is [{ CopyResume.Snapshot: not null }, ..],
+        IsIgnoring = copy && step.Copying.IsIgnoring,
         Snapshot = null,
         Resumes = request.Resumes,
         Cursor = null,
@@ -36,8 +37,11 @@ internal static class ReceivingCopy
     public static void OnStart(ReceivingSteps step, ControlFrame.CopyStart start)
     {
         var state = step.State;
+        var isAwaited = state is { Phase: not ReceivingPhase.Waiting, Copying.Stage: CopyStage.Asked or CopyStage.Running }
+            && step.Dialect.Answers(state, start);
+        step.Copying = step.Copying with { IsIgnoring = !isAwaited };
         if (state.Phase == ReceivingPhase.Waiting) return;
-        if (state.Copying.Stage is CopyStage.Asked or CopyStage.Running && step.Dialect.Answers(state, start)) Begin(step, start);
+        if (isAwaited) Begin(step, start);
         // This copy began before the request arrived. The source will still answer the request.
         else if (state is { Copying.HasTurn: true, Phase: ReceivingPhase.Requested }) return;
         else if (state.TakesRows) step.Close(SessionClose.Resume("a copy began within another"));
