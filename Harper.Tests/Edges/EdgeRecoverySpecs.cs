@@ -145,6 +145,49 @@ public sealed class EdgeRecoverySpecs
     }
 
     [Fact]
+    public void A_rolled_back_edge_should_ask_for_another_copy_if_it_has_kept_such_a_row()
+    {
+        var edge = Open(Edge);
+        Write(edge, Put(1, store: 1));
+        edge.Commit([new CommitRequest.OwnWritesAhead(Now + 50_000, Hub)], Now);
+
+        Bring(edge, Hub, Sweep((Edge, Now + 50_000)) with { TakenUpTo = Now + 50_000 });
+
+        Assert.True(edge.Positions.Hubs.GetValueOrDefault(Hub).NeedsCopy);
+    }
+
+    [Fact]
+    public void A_hub_should_count_an_edge_as_rolled_back_if_it_lacks_purged_changes_that_it_has_never_acknowledged()
+    {
+        var (hub, put) = (Open(Hub), new CopiedChange(Put(1, store: 1), new(Now - 30, Edge)));
+        Take(hub, Edge, put.Stamp, put.Change);
+        Take(hub, Other, new(Now - 20, Other), put.Change with { Kind = ChangeKind.Delete, Value = EncodedRecord.Empty });
+        var own = Write(hub, Put(2, store: 2));
+        hub.Commit([new CommitRequest.Settle(own.Version)], Now);
+        var copy = CopyFrom(Edge) with { Purges = new PurgeState([], TableFilter.All, TableFilter.All) };
+        hub.Commit([new CommitRequest.CopyChunk([], copy) { IsStart = true }], Now);
+
+        Bring(hub, Edge, null, put);
+
+        Assert.Equal("", TextOf(hub, 1));
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_hub_should_discard_the_logged_writes_of_a_copy_that_it_has_not_asked_for(bool beginsCopy, int expected)
+    {
+        var context = new ReceivingContext(Hub, Guid.Empty, Edge, DatabaseName.Data, TableFilter.All, null, new SessionDeadlines()) { Rows = Filter };
+        var session = new ReceivingDrive(context, Open(Hub).Positions with { HasHistory = true, Taken = [] }).Streaming(NameOf(Edge));
+        var change = new Harper.Core.Wire.Data.ReceivedChange(Harper.Core.Wire.Data.ReceivedKind.Change, Put(1, store: 1), new(Now - 30, Edge));
+        if (beginsCopy) session.Frame(new ControlFrame.CopyStart(Now, CopyWalk.OrderVersion));
+
+        session.Data(SessionScenes.Transaction(Edge, Now - 30, null, null, change) with { IsFiltered = true });
+
+        Assert.Equal(expected, session.Commits<CommitRequest.FilteredRows>().Length);
+    }
+
+    [Fact]
     public void A_rolled_back_edge_should_keep_such_a_row_after_its_recovery_until_a_hub_can_have_it()
     {
         var store = new MemoryStore();

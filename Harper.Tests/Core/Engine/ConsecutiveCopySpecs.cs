@@ -114,6 +114,20 @@ public sealed class ConsecutiveCopySpecs : IDisposable
     }
 
     [Fact]
+    public void A_restored_node_should_keep_the_tombstone_of_an_expired_row_that_its_source_lacks_beyond_the_next_purge()
+    {
+        var now = _database.Now;
+        _database.Commit(TestDatabase.Remote(Peer, now - 100, 0, Records.Put("a", ("x", 1)).Expiring(now - 50, default)));
+        Update(new PositionUpdate.Restored());
+        Copy(CopyFrom(Peer, [new(Peer, now - 100)]), [new(Records.Put("b"), new(now - 200, Peer))]);
+
+        _database.Now += 200_000;
+        _database.Commit(new CommitRequest.Settle(_database.Now - 1));
+
+        Assert.True(_database.Row("a") is { HasValues: false });
+    }
+
+    [Fact]
     public void A_node_should_wait_for_nothing_after_the_copy_of_an_empty_database()
     {
         Copy(CopyFrom(Peer, []), [], new CopyRest(Peer, 0, []));
