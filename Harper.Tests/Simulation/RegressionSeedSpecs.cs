@@ -680,6 +680,9 @@ public sealed class RegressionSeedSpecs
     [InlineData("354213358:Edges,Purge,Resync,Verify,FilterChanges,Partitions,DiskRollback,NodeLoss,Swarm")]
     // A hub applied the logged writes of a copy that it had not asked for, and a deleted row came back.
     [InlineData("354120574:Edges,Trim,Purge,Join,Restore,Partitions,Corruption,NodeLoss,Swarm")]
+    // Both nodes that had a write were rolled back, and the model took the origin's next write as proof that others had it.
+    [InlineData("807602572:SmallThresholds,Trim,Purge,Join,Partitions,Stalls,Crashes,FullDisk,ReadErrors,DiskRollback,CounterRuns,EventualUpdates,"
+        + "RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

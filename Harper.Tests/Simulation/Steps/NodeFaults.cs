@@ -16,6 +16,9 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
     /// <summary>Future versions that a node has lost, and may use again. The vectors of its peers cover such new writes without having them.</summary>
     private readonly List<(Stamp Last, double From)> _reusable = [];
 
+    /// <summary>The writes of a node that lost its files which a peer did not have then: those after a version, up to the last.</summary>
+    private readonly List<(SimulatedNode Peer, double After, Stamp Last)> _unsent = [];
+
     public override IEnumerable<StepSource> Steps =>
     [
         new(StepKind.Crash, 4, Crash, Feature.Crashes),
@@ -61,14 +64,19 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
         Cluster.Workloads.ForEach(workload => workload.MayHaveLost((table, stamp) =>
             MayBeReused(stamp)
             || !intact.Exists(each => Has(each, table, stamp) && !MayHaveOnlySum(each, table, stamp) && !MayHaveGap(each, stamp))));
-        _reusable.Add((new Stamp(node.VersionOf(node.Self), node.Self), node.Now));
+        var last = new Stamp(node.VersionOf(node.Self), node.Self);
+        _reusable.Add((last, node.Now));
+        _unsent.AddRange(intact.Select(peer => (peer, peer.VersionOf(node.Self), last)));
 
         bool MayBeReused(Stamp stamp) => stamp.Origin == node.Self
             && _reusable.Exists(lost => lost.Last.Origin == stamp.Origin && lost.From < stamp.Version && stamp.Version < lost.Last.Version);
 
-        // The vector of a copy from a rolled-back origin passes over its lost writes, which may still be on this node only.
+        // A copy from a rolled-back origin, or its next write, takes a vector past its lost writes, which may still be on this node only.
         bool MayHaveGap(SimulatedNode other, Stamp stamp) => stamp.Origin != node.Self && stamp.Origin != other.Self
-            && Cluster.FileLosses.Contains(stamp.Origin) && HasCopied(other, stamp);
+            && Cluster.FileLosses.Contains(stamp.Origin) && (HasCopied(other, stamp) || MayHaveSkipped(other, stamp));
+
+        bool MayHaveSkipped(SimulatedNode other, Stamp stamp) => _unsent.Exists(gap => gap.Peer == other && gap.Last.Origin == stamp.Origin
+            && gap.After < stamp.Version && stamp <= gap.Last && other.VersionOf(stamp.Origin) > gap.Last.Version);
 
         static bool HasCopied(SimulatedNode other, Stamp stamp) =>
             other.Engine.Positions.CopiedAt.ContainsKey(stamp.Origin) && stamp.Version <= other.Engine.Positions.Floor.GetValueOrDefault(stamp.Origin);
