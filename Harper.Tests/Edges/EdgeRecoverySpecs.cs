@@ -48,6 +48,16 @@ public sealed class EdgeRecoverySpecs
     }
 
     [Fact]
+    public void An_edge_should_store_a_lower_position_of_a_hub_that_was_rolled_back()
+    {
+        var edge = Open(Edge);
+        foreach (var position in (double[])[Future, Now - 50])
+            edge.Commit([.. Receiving(edge).Frame(new ControlFrame.SequenceIdUpdate(position)).Commits<CommitRequest>()], Now);
+
+        Assert.Equal(Now - 50, edge.Positions.Hubs[Hub].Position);
+    }
+
+    [Fact]
     public void An_edge_that_has_its_lost_writes_back_should_count_its_filtered_table_as_complete()
     {
         var edge = Open(Edge);

@@ -683,6 +683,15 @@ public sealed class RegressionSeedSpecs
     // Both nodes that had a write were rolled back, and the model took the origin's next write as proof that others had it.
     [InlineData("807602572:SmallThresholds,Trim,Purge,Join,Partitions,Stalls,Crashes,FullDisk,ReadErrors,DiskRollback,CounterRuns,EventualUpdates,"
         + "RaftLogs,Swarm")]
+    // An edge kept a position that its hub had lost in a rollback, and missed a removal after its own rollback.
+    [InlineData("553138665:Edges,Snapshots,Partitions,ClockJumps,DiskRollback,Swarm")]
+    // A node reused a lost version after its clock had jumped back, and the model counted that write as replicated.
+    [InlineData("553146161:Edges,DeferredSync,SmallThresholds,Trim,Partitions,ClockJumps,DiskRollback,NodeLoss,Swarm")]
+    // A rolled-back node received the same future version again, and its next write repeated a lost version.
+    [InlineData("553219508:Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Drain,Restore,FilterChanges,Partitions,Crashes,ClockJumps,DiskRollback,"
+        + "NodeLoss,Sql,RaftLogs,Swarm")]
+    // Two nodes were rolled back, and one that had copied from the other returned a deleted row to a healthy node.
+    [InlineData("553209874:Edges,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,ClockJumps,DiskRollback,Sql,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

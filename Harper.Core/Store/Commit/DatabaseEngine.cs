@@ -84,7 +84,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
     {
         var state = new DatabaseState(name, self, store, settings, newGuid);
         DatabaseLoading.Load(state);
-        state.LowestVersion = PeerMarks.FirstSafeVersion(state.Positions, now);
+        state.LowestVersion = PeerMarks.FirstSafeVersion(state.Positions.Head, now);
         StrictGuard.OnOpened(state);
         var engine = new DatabaseEngine(state);
         if (DeclaredIndexing.IsBehind(state)) engine.Commit([], now);
@@ -261,6 +261,7 @@ public sealed partial class DatabaseEngine : IDatabaseEngine
             Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided, DroppedKeys = new(_state.Commits),
             OverwrittenRowsRevision = _state.OverwrittenRowsRevision + 1,
             HasBorders = _state.HasBorders, Successors = _state.Successors, LowestVersion = _state.LowestVersion,
+            HasWrittenSinceStart = _state.HasWrittenSinceStart,
         };
 
         // A copy that had no request in the failed group goes on. Its stored cursor ends before the last copied row, which it would then delete.

@@ -30,6 +30,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>No new version is below this one.</summary>
     public double LowestVersion { get; set; }
 
+    public bool HasWrittenSinceStart { get; set; }
+
     public OriginTable Origins { get; } = new();
 
     /// <summary>The existing tables.</summary>

@@ -26,8 +26,7 @@ public static class PeerMarks
     /// The lowest version for writes after a start. While the clock is behind the log, versions follow each other without gaps, so new writes would
     /// repeat those of lost ones, and peers would drop them as duplicates. The distance varies with the time, because a disk can be rolled back twice.
     /// </summary>
-    internal static double FirstSafeVersion(ReplicationPositions positions, double now) =>
-        positions.Head > now + 1 ? positions.Head + 1 + (now % 997 / 100) : 0;
+    internal static double FirstSafeVersion(double head, double now) => head > now + 1 ? head + 1 + (now % 997 / 100) : 0;
 
     /// <summary>Whether a position that a peer has of this log belongs to a lost end of it, of which this node has not heard yet.</summary>
     internal static bool IsOfLostLog(ReplicationPositions positions, NodeName self, double position) => position > positions.Head

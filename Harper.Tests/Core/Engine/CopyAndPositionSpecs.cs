@@ -271,6 +271,19 @@ public sealed class CopyAndPositionSpecs : IDisposable
     }
 
     [Fact]
+    public void A_write_after_a_rollback_should_not_repeat_a_lost_version_that_has_followed_the_same_change_of_a_fast_peer()
+    {
+        var ahead = TestDatabase.Remote(A, _database.Now + 30_000, 0, Put("ahead"));
+        _database.Commit(ahead);
+        var lost = _database.Write(Insert("lost")).Stamp.Version;
+        using var rolledBack = new TestDatabase { Now = _database.Now + 500 };
+
+        rolledBack.Commit(ahead);
+
+        Assert.NotEqual(lost, rolledBack.Write(Insert("new")).Stamp.Version);
+    }
+
+    [Fact]
     public void A_lost_write_should_be_noticed_once_although_the_log_was_trimmed_beyond_it()
     {
         var kept = _database.Write(Insert("kept")).Stamp.Version;

@@ -10,7 +10,7 @@ namespace Harper.Tests.Simulation;
 /// <summary>Crashes, wrong clocks, and all that can happen to a node's files.</summary>
 internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
 {
-    private readonly Dictionary<SimulatedNode, MemoryStore> _backups = [];
+    private readonly Dictionary<SimulatedNode, (MemoryStore Files, double OwnVersion)> _backups = [];
     private readonly Dictionary<SimulatedNode, double> _usualSkews = [];
 
     /// <summary>Future versions that a node has lost, and may use again. The vectors of its peers cover such new writes without having them.</summary>
@@ -147,7 +147,7 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
     {
         var mayReplace = Setup.Vary("recent backups", false, true);
         if (AnyNode(each => (mayReplace || !_backups.ContainsKey(each)) && each.Replica.Allows(ReplicaUse.Copy)) is not { } node) return null;
-        _backups[node] = node.Backup();
+        _backups[node] = (node.Backup(), node.VersionOf(node.Self));
         return $"{node} is backed up";
     }
 
@@ -156,7 +156,10 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
         if (AnyNode(each => _backups.ContainsKey(each) && CanSpare(each)) is not { } node) return null;
         _backups.Remove(node, out var backup);
         LoseFiles(node);
-        Cluster.Restart(node, isRestore ? () => node.Restore(backup!) : () => node.SetBack(backup!));
+
+        // A clock that jumps back can give a new write any version after the backup.
+        if (Setup.Has(Feature.ClockJumps)) _reusable[^1] = _reusable[^1] with { From = Math.Min(node.Now, backup.OwnVersion) };
+        Cluster.Restart(node, isRestore ? () => node.Restore(backup.Files) : () => node.SetBack(backup.Files));
         return isRestore ? $"{node} is restored from its backup" : $"the disk of {node} is rolled back to its backup";
     }
 }

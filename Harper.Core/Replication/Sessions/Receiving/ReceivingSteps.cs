@@ -104,7 +104,7 @@ internal sealed class ReceivingSteps(ReceivingState state, SessionMoment moment)
     public void Apply(CommitRequest? request, double? position, long bytes = 0)
     {
         // An edge stores a position before it confirms it (rule 49).
-        if (Context.IsFromHub && position is { } reached && reached > Moment.Positions.Hubs.GetValueOrDefault(Context.Peer).Position)
+        if (Context.IsFromHub && position is { } reached && Moment.Positions.Hubs.GetValueOrDefault(Context.Peer).IsReplacedBy(reached, Moment.Now))
             request = (request ?? new CommitRequest.Positions([])) with { HubPosition = new(Context.Peer, reached) };
         State = State with { Pending = State.Pending + 1, PendingBytes = State.PendingBytes + bytes };
         Add(new ReceivingEffect.Apply(request is null ? null : request with { Bytes = bytes }, position, bytes));

@@ -14,7 +14,8 @@ internal static class HubFollowing
     public static void OnApplied(CommitGroup group, HubPosition applied)
     {
         var known = group.Positions.Hubs.GetValueOrDefault(applied.Hub);
-        if (applied.Position > known.Position) group.Positions = With(group.Positions, applied.Hub, known with { Position = applied.Position });
+        if (!known.IsReplacedBy(applied.Position, group.Now)) return;
+        group.Positions = With(group.Positions, applied.Hub, known with { Position = applied.Position });
     }
 
     /// <summary>While a change waited in the quarantine, its row may have left the filter, or had changes that found no row to apply to.</summary>

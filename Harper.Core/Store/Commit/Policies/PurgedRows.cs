@@ -33,8 +33,12 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
                 || (group.Positions.Confirmed.IsEmpty && copy.Purges is { IsAcknowledged: true, PurgedTo.IsEmpty: false });
 
             // A source that has applied all of this node's purges has none of the deleted rows, even if it is this node that is new.
-            var isNewMember = copy.Purges is { } purges && !isEstablished && PurgeState.LacksPurged(group.Positions, purges.PurgedTo);
-            return new(group, isStale || isNewMember);
+            var lacksPurges = copy.Purges is { } purges && PurgeState.LacksPurged(group.Positions, purges.PurgedTo);
+
+            // After a rollback, the source may have copied from another rolled-back node, whose vector passes over lost deletes.
+            var hasNewIncarnation = group.Positions.PeerIncarnations.GetValueOrDefault(source, copy.SourceIncarnation) != copy.SourceIncarnation;
+
+            return new(group, isStale || (lacksPurges && (!isEstablished || hasNewIncarnation)));
         }
 
         // A peer leaves out the origins for which it cannot vouch, so those do not count as behind.

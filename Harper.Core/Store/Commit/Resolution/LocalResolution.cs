@@ -154,7 +154,13 @@ internal static class LocalResolution
     /// <param name="lent">The latest version in the borrowed rows.</param>
     private static double Version(CommitGroup group, CommitRequest.Local request, double lent)
     {
-        var (version, latest) = (Math.Max(group.NextVersion, Math.BitIncrement(lent)), group.Now + group.State.Settings.MaxClockAheadMs);
+        // A lost write may have followed a future version that a peer, or the quarantine, has brought again since the start.
+        var latest = group.Now + group.State.Settings.MaxClockAheadMs;
+        if (!group.State.HasWrittenSinceStart && group.Head > group.State.LowestVersion)
+            group.State.LowestVersion = Math.Min(Positions.PeerMarks.FirstSafeVersion(group.Head, group.Now), latest);
+        group.State.HasWrittenSinceStart = true;
+
+        var version = Math.Max(group.NextVersion, Math.BitIncrement(lent));
         if (group.State.NewestTable < version) return version;
         foreach (ref readonly var write in request.Writes.AsSpan())
             if (group.State.Tables[write.Table].Definition.Born is var born && born >= version && born <= latest) version = Math.BitIncrement(born);
