@@ -251,7 +251,9 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));
         await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
         await LinkAsync(edge, "add_node", "lisbon");
-        var (system, bare) = (hub.Databases.Find(DatabaseName.System)!, Records.Record(("name", Hub), ("url", hub.Url)));
+
+        // A record without 'replicates' would make the edge end the link.
+        var (system, bare) = (hub.Databases.Find(DatabaseName.System)!, Records.Record(("name", Hub), ("url", hub.Url), ("replicates", true)));
         var put = new LocalWrite(SystemTables.Nodes, KeyCodec.FromText(Hub), WriteMode.Put, bare);
         Assert.IsType<CommitResult.Written>(await system.CommitAsync(new CommitRequest.Local([put], null)));
         Assert.Single(new NodeRecordTable(system, new(Hub)).Read().Find(new(Hub))!.Terms);
