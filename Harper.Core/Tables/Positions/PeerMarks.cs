@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 
 namespace Harper.Core.Positions;
@@ -27,6 +28,17 @@ public static class PeerMarks
     /// repeat those of lost ones, and peers would drop them as duplicates. The distance varies with the time, because a disk can be rolled back twice.
     /// </summary>
     internal static double FirstSafeVersion(double head, double now) => head > now + 1 ? head + 1 + (now % 997 / 100) : 0;
+
+    /// <summary>
+    /// The versions that the next handshakes name after a copy. A copy from a third node does not show whether an origin's newer writes follow the last
+    /// one that is here, or whether the origin has lost that one in a rollback.
+    /// </summary>
+    internal static ImmutableDictionary<NodeName, double> ForksAfter(ReplicationPositions positions, CopyCursor copy)
+    {
+        var passed = positions.Through.Where(origin => origin.Value < copy.Vector.GetValueOrDefault(origin.Key)
+            && positions.PeerIncarnations.ContainsKey(origin.Key) && !positions.ForkedAt.ContainsKey(origin.Key));
+        return positions.ForkedAt.SetItems(passed).Remove(copy.Source);
+    }
 
     /// <summary>Whether a position that a peer has of this log belongs to a lost end of it, of which this node has not heard yet.</summary>
     internal static bool IsOfLostLog(ReplicationPositions positions, NodeName self, double position) => position > positions.Head

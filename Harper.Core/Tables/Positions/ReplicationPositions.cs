@@ -259,8 +259,8 @@ public sealed record ReplicationPositions
     internal double TrimmedTo { get; init; }
 
     /// <summary>
-    /// Origin → its last version here, if a relay has then brought a transaction that does not follow it. The origin may have lost that write in a rollback,
-    /// so the next handshake names it instead of the newer one (rule 16). It is not stored.
+    /// Origin → its last version here, if a relay has then brought a copy, or a transaction that does not follow it. The origin may have lost that write in
+    /// a rollback, so the next handshake names it instead of the newer one (rule 16). It is not stored.
     /// </summary>
     internal ImmutableDictionary<NodeName, double> ForkedAt { get; init; } = [];
 

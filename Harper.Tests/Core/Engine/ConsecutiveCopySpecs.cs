@@ -128,6 +128,17 @@ public sealed class ConsecutiveCopySpecs : IDisposable
     }
 
     [Fact]
+    public void A_node_should_name_its_earlier_version_to_an_origin_that_a_third_node_s_copy_has_advanced()
+    {
+        Update(new PositionUpdate.PeerIncarnation(Peer, Guid.NewGuid()));
+        _database.Receive(Peer, 100, 0, Records.Remove("a"));
+
+        Copy(CopyFrom(Other, [new(Peer, 200)]), []);
+
+        Assert.Equal(100, Positions.ForkedAt[Peer]);
+    }
+
+    [Fact]
     public void A_node_should_wait_for_nothing_after_the_copy_of_an_empty_database()
     {
         Copy(CopyFrom(Peer, []), [], new CopyRest(Peer, 0, []));

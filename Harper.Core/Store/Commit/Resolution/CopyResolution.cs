@@ -382,7 +382,7 @@ internal static class CopyResolution
 
         // Lost changes of this node came back after peers had been told that there were no more. A new incarnation makes those peers ask again.
         var late = !isBehind && PeerMarks.HasLostOf(group.Positions, cursor.Source) && !PeerMarks.RecoversOwn(group.Positions, self);
-        var positions = group.Positions with { Copy = null, HasHistory = true, ForkedAt = group.Positions.ForkedAt.Remove(cursor.Source) };
+        var positions = group.Positions with { Copy = null, HasHistory = true, ForkedAt = PeerMarks.ForksAfter(before, cursor) };
         foreach (var (origin, version) in cursor.Vector) positions = Raise(group, Covering(group, positions, cursor, origin, version), origin, version);
 
         // Lost writes that are still to come back must not count as purged.
