@@ -48,6 +48,10 @@ public static class PeerMarks
     public static bool HasLostOf(ReplicationPositions positions, NodeName peer) =>
         positions.PeerIncarnations.TryGetValue(peer, out var incarnation) && incarnation == Incarnations.Void;
 
+    /// <summary>Whether this node has stored another incarnation for the peer. False for a peer that it does not know.</summary>
+    internal static bool HasNewIncarnation(ReplicationPositions positions, NodeName peer, Guid incarnation) =>
+        positions.PeerIncarnations.GetValueOrDefault(peer, incarnation) != incarnation;
+
     /// <summary>Peers have changes of this node that are not here.</summary>
     public static bool MissesOwn(ReplicationPositions positions, NodeName self) =>
         RecoversOwn(positions, self) || positions.PeerIncarnations.ContainsValue(Incarnations.Void);

@@ -129,7 +129,7 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     private bool FollowsStaleCopy(ReplicationPositions receiver, NodeName source, Guid incarnation)
     {
         if (IsStale) return false;
-        var hasRecovered = receiver.PeerIncarnations.GetValueOrDefault(source, incarnation) != incarnation;
+        var hasRecovered = PeerMarks.HasNewIncarnation(receiver, source, incarnation);
         return (hasRecovered && WasCopiedPastPurges(source)) || (!IsAcknowledged && PurgedTo.Keys.Any(WasCopiedPastPurges));
 
         bool WasCopiedPastPurges(NodeName origin)

@@ -17,7 +17,7 @@ internal static class PurgedEdgeRows
         if (changes.Count == 0 || positions.Copy is not { Purges: { } purges } copy || copy.Source != edge) return;
 
         // A hub that was rolled back too has forgotten what the edge had acknowledged, so the edge's vector alone decides.
-        var isStale = purges.IsStale || positions.PeerIncarnations.GetValueOrDefault(edge, copy.SourceIncarnation) != copy.SourceIncarnation
+        var isStale = purges.IsStale || PeerMarks.HasNewIncarnation(positions, edge, copy.SourceIncarnation)
             || PurgeState.LacksPurged(positions, positions.Through.SetItem(group.State.Self, copy.Vector.GetValueOrDefault(group.State.Self)));
 
         // A resync also replays the log of an edge that was once restored, including writes to rows that were deleted since.

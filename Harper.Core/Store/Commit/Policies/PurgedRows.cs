@@ -36,7 +36,7 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
             var lacksPurges = copy.Purges is { } purges && PurgeState.LacksPurged(group.Positions, purges.PurgedTo);
 
             // After a rollback, the source may have copied from another rolled-back node, whose vector passes over lost deletes.
-            var hasNewIncarnation = group.Positions.PeerIncarnations.GetValueOrDefault(source, copy.SourceIncarnation) != copy.SourceIncarnation;
+            var hasNewIncarnation = PeerMarks.HasNewIncarnation(group.Positions, source, copy.SourceIncarnation);
 
             return new(group, isStale || (lacksPurges && (!isEstablished || hasNewIncarnation)));
         }
