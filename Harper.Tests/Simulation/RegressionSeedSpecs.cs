@@ -692,6 +692,10 @@ public sealed class RegressionSeedSpecs
         + "NodeLoss,Sql,RaftLogs,Swarm")]
     // Two nodes were rolled back, and one that had copied from the other returned a deleted row to a healthy node.
     [InlineData("553209874:Edges,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,ClockJumps,DiskRollback,Sql,RaftLogs,Swarm")]
+    // A new member purged past a delete that its rolled-back source had lost.
+    [InlineData("483190438:Eventual,AsyncDurability,Purge,Join,Restore,Partitions,Stalls,ReadErrors,DiskRollback,Swarm")]
+    // A hub that was empty at its repair waited for every member, and its edge kept a row.
+    [InlineData("553183359:Edges,Snapshots,Trim,Verify,FilterChanges,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,NodeLoss,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -13,6 +13,9 @@ namespace Harper.Core.Positions;
 /// </summary>
 internal static class PositionsStore
 {
+    /// <summary>Stored for a database that was empty when it was restored or repaired, because 0 means that it was neither.</summary>
+    private const double SetBackWhileEmpty = -1;
+
     [ThreadStatic]
     private static (ByteBuilder Key, ByteBuilder Value)? _buffers;
 
@@ -24,7 +27,7 @@ internal static class PositionsStore
         if (before?.Head != after.Head) Put(batch, MetaKind.Head, key, value, to => to.Double(after.Head).Byte(1));
         if (before?.Incarnation != after.Incarnation) Put(batch, MetaKind.Incarnation, key, value, to => to.Guid(after.Incarnation));
         if (before?.HasHistory != after.HasHistory) Put(batch, MetaKind.HasHistory, key, value, to => to.Byte(after.HasHistory ? (byte)1 : (byte)0));
-        if (before?.SetBackAt != after.SetBackAt) Put(batch, MetaKind.SetBack, key, value, to => to.Double(after.SetBackAt ?? 0));
+        if (before?.SetBackAt != after.SetBackAt) Put(batch, MetaKind.SetBack, key, value, to => to.Double(StoredSetBack(after)));
         if (before?.SeededAt != after.SeededAt) Put(batch, MetaKind.Seeded, key, value, to => to.Double(after.SeededAt ?? 0));
         if (before?.Since != after.Since) Put(batch, MetaKind.Since, key, value, to => to.Double(after.Since ?? 0));
         if ((before?.SettledTo ?? 0) != after.SettledTo || (before?.WatermarksAfter ?? 0) != after.WatermarksAfter)
@@ -85,7 +88,7 @@ internal static class PositionsStore
             MetaKind.Head => positions with { Head = parser.Double() },
             MetaKind.Incarnation => positions with { Incarnation = parser.Guid() },
             MetaKind.HasHistory => positions with { HasHistory = parser.Byte() != 0 },
-            MetaKind.SetBack => positions with { SetBackAt = parser.Double() is > 0 and var setBack ? setBack : null },
+            MetaKind.SetBack => positions with { SetBackAt = SetBackFrom(parser.Double()) },
             MetaKind.Seeded => positions with { SeededAt = parser.Double() is > 0 and var seeded ? seeded : null },
             MetaKind.Since => positions with { Since = parser.Double() is > 0 and var since ? since : null },
             MetaKind.SettledTo => ReadSettledTo(positions, ref parser),
@@ -172,6 +175,15 @@ internal static class PositionsStore
             batch.Delete(Family.Meta, key.Written);
         }
     }
+
+    private static double StoredSetBack(ReplicationPositions positions) => positions.SetBackAt is 0 ? SetBackWhileEmpty : positions.SetBackAt ?? 0;
+
+    private static double? SetBackFrom(double stored) => stored switch
+    {
+        SetBackWhileEmpty => 0,
+        > 0 => stored,
+        _ => null,
+    };
 
     private static void Put(IStoreBatch batch, MetaKind kind, ByteBuilder key, ByteBuilder value, Action<ByteBuilder> write)
     {

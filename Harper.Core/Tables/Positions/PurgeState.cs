@@ -125,17 +125,19 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// <summary>
     /// A copy from a node that had lost its own writes has raised the receiver's vector past the deletes among them. Either that node has recovered
     /// since, or the receiver is a new member, which takes over this source's purges and must therefore apply them now.
+    /// The receiver may have purged past the lost deletes before that node recovered, so its own purges prove nothing in the first case.
     /// </summary>
     private bool FollowsStaleCopy(ReplicationPositions receiver, NodeName source, Guid incarnation)
     {
         if (IsStale) return false;
         var hasRecovered = PeerMarks.HasNewIncarnation(receiver, source, incarnation);
-        return (hasRecovered && WasCopiedPastPurges(source)) || (!IsAcknowledged && PurgedTo.Keys.Any(WasCopiedPastPurges));
+        if (hasRecovered && CopiedAndPurgedTo(source) > 0) return true;
+        return !IsAcknowledged && PurgedTo.Keys.Any(origin => CopiedAndPurgedTo(origin) > receiver.Settled.GetValueOrDefault(origin).Through);
 
-        bool WasCopiedPastPurges(NodeName origin)
+        double CopiedAndPurgedTo(NodeName origin)
         {
             var copiedTo = receiver.CopiedAt.ContainsKey(origin) ? receiver.Floor.GetValueOrDefault(origin) : 0;
-            return Math.Min(copiedTo, PurgedTo.GetValueOrDefault(origin)) > receiver.Settled.GetValueOrDefault(origin).Through;
+            return Math.Min(copiedTo, PurgedTo.GetValueOrDefault(origin));
         }
     }
 

@@ -193,6 +193,49 @@ public sealed class ConsecutiveCopySpecs : IDisposable
         Assert.Equal(Incarnations.Unchecked, _database.Reopen().Positions.PeerIncarnations[Edge]);
     }
 
+    [Fact]
+    public void A_new_member_should_remove_a_purged_row_when_its_first_source_has_recovered_from_a_rollback()
+    {
+        CopiedChange[] rows = [new(Records.Put("a"), new(100, Peer)), new(Records.Put("b"), new(110, Peer))];
+        var purges = new PurgeState([new(Peer, 150)], TableFilter.All, TableFilter.All) { IsAcknowledged = true };
+        Copy(CopyFrom(Peer, [new(Peer, 200)]) with { Purges = purges with { IsStale = true } }, rows);
+        Assert.NotNull(_database.Read("a"));
+
+        Copy(CopyFrom(Peer, [new(Peer, 200)]) with { Purges = purges }, [rows[1]]);
+
+        Assert.Null(_database.Read("a"));
+        Assert.NotNull(_database.Read("b"));
+    }
+
+    [Fact]
+    public void One_copy_should_end_the_recovery_of_a_restarted_node_that_was_restored_from_an_empty_backup()
+    {
+        Update(new PositionUpdate.PeerIncarnation(Other, Guid.NewGuid()));
+        Update(new PositionUpdate.Restored());
+        Assert.Equal(0, Positions.SetBackAt);
+        _database.Reopen();
+
+        Copy(CopyFrom(Peer, [new(Peer, 100)]), [new(Records.Put("a"), new(100, Peer))]);
+
+        Assert.False(PeerMarks.MissesOwn(Positions, _database.Name));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_hub_should_make_its_edges_copy_again_when_the_last_peer_with_its_lost_writes_is_removed(bool hasEdge)
+    {
+        if (hasEdge) AddEdge(Edge);
+        _database.Commit(new CommitRequest.OwnWritesAhead(200, Peer));
+        _database.Commit(new CommitRequest.OwnWritesAhead(200, Other));
+        Copy(CopyFrom(Peer, [new(_database.Name, 200)]), []);
+        var before = Positions.Incarnation;
+
+        _database.Commit(new CommitRequest.ForgetPeer(Other));
+
+        Assert.Equal(hasEdge, Positions.Incarnation != before);
+    }
+
     public void Dispose() => _database.Dispose();
 
     private static CopyCursor CopyFrom(NodeName source, ImmutableDictionary<NodeName, double> vector) =>

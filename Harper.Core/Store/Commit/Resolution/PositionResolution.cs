@@ -57,6 +57,12 @@ internal static class PositionResolution
             // The source of the last copy is gone, and no other node can tell what its log had beyond the copied rows.
             Rest = positions.Rest?.Source == peer ? null : positions.Rest,
         };
+
+        // The edges have kept their rows with this hub's writes while it waited for that peer. A new incarnation makes them copy again (rule 50).
+        var self = group.State.Self;
+        var endsRecovery = PeerMarks.MissesOwn(positions, self) && !PeerMarks.MissesOwn(group.Positions, self);
+        if (endsRecovery && group.Positions is { RowFilters.IsEmpty: false, IsEdge: false })
+            group.Positions = group.Positions with { Incarnation = group.State.NewGuid() };
         group.Positions = ReplicaTransitions.OnCaughtUp(group.Positions);
         return new CommitResult.Applied(true);
     }
