@@ -287,6 +287,23 @@ public sealed class EdgeLocalWriteSpecs
     }
 
     [Fact]
+    public void A_hub_should_keep_the_deferred_change_of_a_row_that_its_edge_sends_twice()
+    {
+        const double Future = Now + 90_000;
+        var hub = Open(Hub, Edge);
+        FilteredChange[] row = [Part(Now, ChangeKind.Put, Value("note", [1])), Part(Future, ChangeKind.Patch, Value("open", [0]))];
+
+        hub.Commit([new CommitRequest.FilteredRows(Filter, Edge, [.. row], null)], Now);
+        hub.Commit([new CommitRequest.FilteredRows(Filter, Edge, [.. row], null)], Now);
+        hub.Commit([new CommitRequest.ReleaseQuarantine()], Future);
+
+        Assert.Equal(0, hub.Counts.QuarantinedTransactions);
+
+        static FilteredChange Part(double version, ChangeKind kind, EncodedRecord value) =>
+            new(new CopiedChange(new Change(Table, Key, kind, value), new Stamp(version, Edge)), Leaves: false);
+    }
+
+    [Fact]
     public void A_hub_should_send_a_deferred_row_back_after_its_rejection_of_a_later_patch_has_removed_it_from_the_edge()
     {
         const double Future = Now + 90_000;

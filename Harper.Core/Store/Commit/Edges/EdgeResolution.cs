@@ -274,8 +274,9 @@ internal static class EdgeResolution
         if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
         if (HubTakes(condition, table, before, changes, group.Now, isRow)) return LateWrites.QuarantineBelowSum(group, table, before, changes) ? [] : changes;
 
-        // A copy has brought these changes with their row, and they only wait for their time.
-        if (changes.TrueForAll(copied => IsDeferred(group, copied))) return changes;
+        // These changes have come with their row before, and those that are not in the row yet only wait for their time.
+        var pending = changes.FindAll(copied => !isRow || before?.Has(copied.Stamp) != true);
+        if (pending.Count > 0 && pending.TrueForAll(copied => IsDeferred(group, copied))) return pending;
         if (isRow) group.State.LostHubWrites.OnRefused(group, via, before, changes);
         foreach (var copied in changes.Where(copied => copied.Stamp.Origin == via))
         {
