@@ -696,6 +696,12 @@ public sealed class RegressionSeedSpecs
     [InlineData("483190438:Eventual,AsyncDurability,Purge,Join,Restore,Partitions,Stalls,ReadErrors,DiskRollback,Swarm")]
     // A hub that was empty at its repair waited for every member, and its edge kept a row.
     [InlineData("553183359:Edges,Snapshots,Trim,Verify,FilterChanges,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,NodeLoss,Swarm")]
+    // A hub rejected the deferred change of a row that its edge sent twice.
+    [InlineData("164591011:Edges,Snapshots,SmallThresholds,Trim,Purge,Join,Restore,Partitions,Stalls,Crashes,ClockJumps,Swarm")]
+    // The model's clock repeated a lost version.
+    [InlineData("164588454:Eventual,Snapshots,Purge,Crashes,DiskRollback,Swarm")]
+    // A handshake named only an earlier write, which hid the rollback of a later one.
+    [InlineData("164590713:Eventual,Snapshots,SmallThresholds,Trim,Drain,Partitions,Crashes,ReadErrors,DiskRollback,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

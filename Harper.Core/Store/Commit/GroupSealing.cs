@@ -67,7 +67,11 @@ internal sealed class GroupSealing
         RoutingResolution.AdvanceRun(group);
         var positions = group.Positions with { Head = group.Head, ReceiptsFrom = group.Positions.ReceiptsFrom ?? group.State.Positions.Through };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
-            positions = positions with { Skipped = (opened, group.Logged is [var first, ..] ? first.Position : group.Head) };
+        {
+            var next = group.Logged is [var first, ..] ? first.Position : group.Head;
+            positions = positions with { Skipped = (opened, next), RestartGaps = positions.RestartGaps.Add(opened, next) };
+        }
+
         PositionsStore.Write(group.Batch, group.State.Positions, positions, group.State.Origins);
         WriteNames(group);
         WriteCounts(group);

@@ -63,6 +63,8 @@ internal static class PositionsStore
             Put(batch, MetaKind.ReceiptsFrom, key, value, to => WriteVector(to, vector));
         if (!ReferenceEquals(before?.CopiedCommits ?? [], after.CopiedCommits))
             Put(batch, MetaKind.CopiedCommits, key, value, to => WriteCopiedCommits(to, after.CopiedCommits));
+        if (!ReferenceEquals(before?.RestartGaps ?? RestartGaps.None, after.RestartGaps))
+            Put(batch, MetaKind.RestartGaps, key, value, to => WriteGaps(to, after.RestartGaps));
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
         if (!ReferenceEquals(before?.Missing, after.Missing)) WriteMissing(batch, after.Missing, key, value);
@@ -120,6 +122,7 @@ internal static class PositionsStore
             MetaKind.LeftOut => positions with { LeftOut = positions.LeftOut.SetItem(origins.Name(origin), ReadNames(ref parser)) },
             MetaKind.ReceiptsFrom => positions with { ReceiptsFrom = ReadVector(ref parser) },
             MetaKind.CopiedCommits => positions with { CopiedCommits = ReadCopiedCommits(ref parser) },
+            MetaKind.RestartGaps => positions with { RestartGaps = ReadGaps(ref parser) },
             MetaKind.MissingRows => positions with { Missing = ReadMissing(ref parser) },
             MetaKind.MayHaveLostRows => positions with
             {
@@ -174,6 +177,18 @@ internal static class PositionsStore
             MetaKeys.Write(key.Clear(), kind, origins.Id(name));
             batch.Delete(Family.Meta, key.Written);
         }
+    }
+
+    private static void WriteGaps(ByteBuilder to, RestartGaps gaps)
+    {
+        foreach (var (after, before) in gaps.Ranges) to.Double(after).Double(before);
+    }
+
+    private static RestartGaps ReadGaps(ref ByteParser parser)
+    {
+        var gaps = RestartGaps.None;
+        while (parser.Left > 0) gaps = gaps.Add(parser.Double(), parser.Double());
+        return gaps;
     }
 
     private static double StoredSetBack(ReplicationPositions positions) => positions.SetBackAt is 0 ? SetBackWhileEmpty : positions.SetBackAt ?? 0;

@@ -52,7 +52,7 @@ internal static class SnapshotContents
         MetaKind.Table or MetaKind.Shape or MetaKind.RowCount or MetaKind.Survey or MetaKind.FormerValues or MetaKind.IndexBuilds => MetaScope.Table,
         >= MetaKind.HasHistory and <= MetaKind.Settled => MetaScope.Node,
         MetaKind.MissingRows or MetaKind.MayHaveLostRows or MetaKind.DecodingFloor or MetaKind.SequenceRanges => MetaScope.Node,
-        >= MetaKind.RowFilter and <= MetaKind.CopiedCommits => MetaScope.Node,
+        >= MetaKind.RowFilter and <= MetaKind.RestartGaps => MetaScope.Node,
         (>= MetaKind.Seeded and <= MetaKind.SeenRuns) or MetaKind.Disguised => MetaScope.Node,
         _ => MetaScope.Unknown,
     };

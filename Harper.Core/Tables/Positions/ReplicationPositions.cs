@@ -179,6 +179,8 @@ public sealed record ReplicationPositions
     /// <summary>The head when the database was opened, and the first position after that. This log never stood between them. Not stored.</summary>
     internal (double After, double? Before)? Skipped { get; init; }
 
+    internal RestartGaps RestartGaps { get; init; } = RestartGaps.None;
+
     /// <summary>No entry beyond this position was logged out of order. Not stored: it begins at the head when the database is opened.</summary>
     internal double UnorderedTo { get; init; }
 
@@ -260,7 +262,7 @@ public sealed record ReplicationPositions
 
     /// <summary>
     /// Origin → its last version here, if a relay has then brought a copy, or a transaction that does not follow it. The origin may have lost that write in
-    /// a rollback, so the next handshake names it instead of the newer one (rule 16). It is not stored.
+    /// a rollback, so the next handshake names it beside the newest one (rule 16). It is not stored.
     /// </summary>
     internal ImmutableDictionary<NodeName, double> ForkedAt { get; init; } = [];
 

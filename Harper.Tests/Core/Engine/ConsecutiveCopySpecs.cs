@@ -236,6 +236,26 @@ public sealed class ConsecutiveCopySpecs : IDisposable
         Assert.Equal(hasEdge, Positions.Incarnation != before);
     }
 
+    [Fact]
+    public void A_node_should_notice_lost_writes_once_although_it_has_trimmed_its_newer_ones_and_restarted()
+    {
+        _database.Write(Records.Insert("before"));
+        var lost = Positions.Head + 10;
+        _database.Reopen();
+        _database.Engine.Commit([new CommitRequest.Local([Records.Insert("after")], null)], lost + 10);
+        _database.Commit(new CommitRequest.TrimLog(Positions.Head));
+        _database.Reopen();
+        var before = Positions.Incarnation;
+
+        _database.Commit(new CommitRequest.OwnWritesAhead(lost, Peer));
+        var recovering = Positions.Incarnation;
+        _database.Reopen();
+        _database.Commit(new CommitRequest.OwnWritesAhead(lost, Other));
+
+        Assert.NotEqual(before, recovering);
+        Assert.Equal(recovering, Positions.Incarnation);
+    }
+
     public void Dispose() => _database.Dispose();
 
     private static CopyCursor CopyFrom(NodeName source, ImmutableDictionary<NodeName, double> vector) =>

@@ -10,6 +10,8 @@ namespace Harper.Tests.Simulation;
 /// <summary>Crashes, wrong clocks, and all that can happen to a node's files.</summary>
 internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
 {
+    private const double RestartMs = 0.0137;
+
     private readonly Dictionary<SimulatedNode, (MemoryStore Files, double OwnVersion)> _backups = [];
     private readonly Dictionary<SimulatedNode, double> _usualSkews = [];
 
@@ -60,6 +62,10 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
     {
         Cluster.FileLosses.Add(node.Self);
         node.HasLostFiles = true;
+
+        // A restart takes no simulated time, but a real clock would not repeat a lost version to the microsecond.
+        node.Skew += RestartMs;
+        if (_usualSkews.ContainsKey(node)) _usualSkews[node] += RestartMs;
         var intact = Nodes.FindAll(each => each is { HasLostFiles: false, IsDraining: false, Role: not NodeRole.Edge });
         Cluster.Workloads.ForEach(workload => workload.MayHaveLost((table, stamp) =>
             MayBeReused(stamp)

@@ -27,12 +27,9 @@ internal static class Greeting
         name.Announcement is { } announced && announced.Capabilities.Contains(WireCapabilities.Vectors) ? announced : null;
 
     private static PeerAnnouncement Announcement(Guid node, ReplicationPositions positions, NodeName peer) =>
-        new(WireCapabilities.All, node, positions.Incarnation, positions.Head, ClaimAt(positions, peer))
+        new(WireCapabilities.All, node, positions.Incarnation, positions.Head, PeerMarks.Of(positions, peer))
         {
+            ForkedAt = positions.ForkedAt.TryGetValue(peer, out var forkedAt) ? forkedAt : null,
             IsIncomplete = !new ReplicaState(positions).Allows(ReplicaUse.Copy),
         };
-
-    /// <summary>The write of the peer by which it can tell whether it has lost any.</summary>
-    private static double? ClaimAt(ReplicationPositions positions, NodeName peer) =>
-        positions.ForkedAt.TryGetValue(peer, out var forkedAt) ? forkedAt : PeerMarks.Of(positions, peer);
 }

@@ -17,6 +17,9 @@ public sealed record PeerAnnouncement(
     /// <summary>The announcer's replica lacks rows, so a copy from it completes no other replica.</summary>
     internal bool IsIncomplete { get; init; }
 
+    /// <summary>An earlier write of the receiver, which its newer ones may not follow. See <see cref="Positions.ReplicationPositions.ForkedAt"/>.</summary>
+    internal double? ForkedAt { get; init; }
+
     /// <summary>For each table of a dialler that has replaced another, the version at which it did (rule 54); null: there is none.</summary>
     internal ImmutableDictionary<TableName, double>? Replaced { get; init; }
 

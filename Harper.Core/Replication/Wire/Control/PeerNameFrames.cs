@@ -46,7 +46,9 @@ internal static class PeerNameFrames
 
     private static void Write(ControlWriter to, PeerAnnouncement ours)
     {
-        to.Map((ours.Through is null ? 4 : 5) + (ours.IsIncomplete ? 1 : 0) + (ours.Replaced is null ? 0 : 1) + (ours.Declined.IsNone ? 0 : 1));
+        ReadOnlySpan<bool> optional =
+            [ours.Through is not null, ours.ForkedAt is not null, ours.IsIncomplete, ours.Replaced is not null, !ours.Declined.IsNone];
+        to.Map(4 + optional.Count(true));
         to.Text("capabilities");
         to.Array(ours.Capabilities.Length);
         foreach (var capability in ours.Capabilities) to.Text(capability);
@@ -54,6 +56,7 @@ internal static class PeerNameFrames
         to.Member("incarnation", ours.Incarnation.ToString());
         to.Member("head", ours.Head);
         if (ours.Through is { } through) to.Member("through", through);
+        if (ours.ForkedAt is { } forkedAt) to.Member("forkedAt", forkedAt);
         if (ours.IsIncomplete) to.Member("incomplete", true);
         if (!ours.Declined.IsNone)
         {
@@ -114,7 +117,7 @@ internal static class PeerNameFrames
         }
         ImmutableArray<string> capabilities = [];
         var (node, incarnation, head) = (Guid.Empty, Guid.Empty, 0.0);
-        double? through = null;
+        double? through = null, forkedAt = null;
         var isIncomplete = false;
         ImmutableDictionary<TableName, double>? replaced = null;
         var declined = TableFilter.None;
@@ -129,12 +132,16 @@ internal static class PeerNameFrames
                 case "incarnation": incarnation = Id(ref reader, member); break;
                 case "head": head = reader.Time(member); break;
                 case "through": through = reader.Time(member); break;
+                case "forkedAt": forkedAt = reader.Time(member); break;
                 case "incomplete": isIncomplete = reader.Boolean(member); break;
                 case "replaced": replaced = VersionsOfTables(ref reader, member); break;
                 case "declined": declined = TableFilter.Only(Names(ref reader, member).Select(name => new TableName(name.Value))); break;
                 default: reader.Skip(); break;
             }
         }
-        return new PeerAnnouncement(capabilities, node, incarnation, head, through) { IsIncomplete = isIncomplete, Replaced = replaced, Declined = declined };
+        return new PeerAnnouncement(capabilities, node, incarnation, head, through)
+        {
+            ForkedAt = forkedAt, IsIncomplete = isIncomplete, Replaced = replaced, Declined = declined,
+        };
     }
 }

@@ -79,9 +79,8 @@ internal static class PositionResolution
         var positions = group.Positions;
         var (through, floor) = (positions.Through.GetValueOrDefault(self), positions.Floor.GetValueOrDefault(self));
 
-        // The log was trimmed beyond the claim, but this node still knows that it skipped that version when it started.
-        var wasSkipped = request.At is not null && positions.Skipped is var (after, before)
-            && after < request.Seen && request.Seen < before && before <= floor;
+        // The log was trimmed beyond the claim, but this node still knows that it skipped that version at a start.
+        var wasSkipped = request.At is not null && positions.RestartGaps.ContainsTrimmed(request.Seen, floor);
         var isUnchecked = request.At is { } sender && positions.PeerIncarnations.GetValueOrDefault(sender) == Incarnations.Unchecked;
         var isKnown = !wasSkipped && request.Seen <= through && (request.Seen <= floor || Wrote(group, request.Seen));
         if (isKnown && !isUnchecked) return new CommitResult.Applied(false);
@@ -118,6 +117,7 @@ internal static class PositionResolution
             group.Head = Math.Max(group.Head, Math.BitIncrement(request.Seen));
             positions = positions with { Floor = positions.Floor.SetItem(self, Math.Max(floor, request.Seen)), Settled = positions.Settled.Remove(self) };
             if (positions.Skipped is { } skipped) positions = positions with { Skipped = (Math.Max(skipped.After, request.Seen), skipped.Before) };
+            positions = positions with { RestartGaps = positions.RestartGaps.Above(request.Seen) };
             if (request.At is not null && positions.Copy is { } copy) positions = positions with { Copy = copy with { IsBehindClaim = true } };
         }
 

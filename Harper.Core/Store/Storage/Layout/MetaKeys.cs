@@ -42,6 +42,7 @@ internal enum MetaKind : byte
     ReceiptsFrom,
     Hub,
     CopiedCommits,
+    RestartGaps,
     Seeded = 50,
     Run,
     EarlierRuns,

@@ -196,6 +196,7 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         }
 
         // The writer checks this even when this node has written newer changes since: the log shows whether it has that very write.
+        if (theirs.ForkedAt is { } forkedAt) step.Apply(new CommitRequest.OwnWritesAhead(forkedAt, context.Peer), null);
         step.Apply(new CommitRequest.OwnWritesAhead(seen, context.Peer), null);
     }
 }

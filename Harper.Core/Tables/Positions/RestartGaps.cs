@@ -1,0 +1,23 @@
+using System.Collections.Immutable;
+
+namespace Harper.Core.Positions;
+
+/// <summary>
+/// The ranges of versions that the log has skipped at its latest starts. If a peer has a write of this node in such a range, the disk was rolled back before
+/// that start. The log shows the same, but only until it is trimmed (rule 16).
+/// </summary>
+internal sealed record RestartGaps(ImmutableArray<(double After, double Before)> Ranges)
+{
+    public const int MaxRanges = 32;
+
+    public static readonly RestartGaps None = new([]);
+
+    public RestartGaps Add(double after, double before) => new([.. Ranges.TakeLast(MaxRanges - 1), (after, before)]);
+
+    /// <summary>Whether a version lies in a gap whose end has been trimmed from the log.</summary>
+    public bool ContainsTrimmed(double version, double floor) => Ranges.Any(gap => gap.After < version && version < gap.Before && gap.Before <= floor);
+
+    /// <summary>Removes the versions that are known to be lost, so that they start no second recovery.</summary>
+    public RestartGaps Above(double version) =>
+        new([.. Ranges.Where(gap => gap.Before > version).Select(gap => (Math.Max(gap.After, version), gap.Before))]);
+}
