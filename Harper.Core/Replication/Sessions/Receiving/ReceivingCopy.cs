@@ -75,7 +75,10 @@ internal static class ReceivingCopy
             return;
         }
 
-        var cursor = step.Copying.Resumes is { } cut && start?.StartTime == cut.StartPosition ? Resumed(step, cut, vector) : Fresh(step, start, vector);
+        // Two sources can have the same head. If the copy begins at its first row again, the stream follows the new source's vector, so this node must too.
+        var cut = step.Copying.Resumes;
+        var startsAgain = cut is { Table: null } && start?.Source is not null && cut.Source != context.Peer;
+        var cursor = cut is not null && start?.StartTime == cut.StartPosition && !startsAgain ? Resumed(step, cut, vector) : Fresh(step, start, vector);
         var lacks = start?.Source?.Lacks;
         if (lacks == MissingCause.None && ReplicaTransitions.IsFellowNewcomer(moment.Positions, context.Self, vector)) lacks = MissingCause.Join;
         if (lacks > cursor.SourceLacks) cursor = cursor with { SourceLacks = lacks.Value };
