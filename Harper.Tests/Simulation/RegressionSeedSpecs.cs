@@ -702,6 +702,12 @@ public sealed class RegressionSeedSpecs
     [InlineData("164588454:Eventual,Snapshots,Purge,Crashes,DiskRollback,Swarm")]
     // A handshake named only an earlier write, which hid the rollback of a later one.
     [InlineData("164590713:Eventual,Snapshots,SmallThresholds,Trim,Drain,Partitions,Crashes,ReadErrors,DiskRollback,Swarm")]
+    // A restored edge restarted, and then removed a row that it had written below its lost versions.
+    [InlineData("727351231:Eventual,Edges,ColdStart,Trim,Purge,Resync,Join,Restore,Partitions,Crashes,ClockJumps,FullDisk,Corruption,CounterRuns,Swarm")]
+    // A copy that began again from another source with the same head left the vector behind the stream.
+    [InlineData("727351733:Eventual,EventualDdl,SmallThresholds,Trim,Purge,Resync,Join,Crashes,ClockJumps,ReadErrors,Swarm")]
+    // The model lost two replicas of a row, and removed neither.
+    [InlineData("727349579:FullySharded,HotCounter,Snapshots,SmallThresholds,Join,Partitions,FullDisk,ReadErrors,NodeLoss,RaftLogs,Swarm,UniqueAttribute")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -18,6 +18,9 @@ internal sealed record RestartGaps(ImmutableArray<(double After, double Before)>
     public bool ContainsTrimmed(double version, double floor) => Ranges.Any(gap => gap.After < version && version < gap.Before && gap.Before <= floor);
 
     /// <summary>Removes the versions that are known to be lost, so that they start no second recovery.</summary>
-    public RestartGaps Above(double version) =>
-        new([.. Ranges.Where(gap => gap.Before > version).Select(gap => (Math.Max(gap.After, version), gap.Before))]);
+    public RestartGaps Above(double version) => new([.. Ranges.Select(gap => (Math.Max(gap.After, version), gap.Before))]);
+
+    /// <summary>The first position of the earliest start beyond this position. Infinity: there was none.</summary>
+    public double FirstStartAfter(double position) =>
+        Ranges.Select(gap => gap.Before).Where(first => first > position).DefaultIfEmpty(double.PositiveInfinity).Min();
 }

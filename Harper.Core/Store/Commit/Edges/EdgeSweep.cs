@@ -92,8 +92,11 @@ internal static class EdgeSweep
     {
         var (positions, self) = (group.Positions, group.State.Self);
         var lostUpTo = positions.Floor.GetValueOrDefault(self);
-        if (lostUpTo <= positions.TrimmedTo || positions.Confirmed.GetValueOrDefault(request.Via) > lostUpTo) return false;
-        var sinceStart = positions.Skipped?.Before ?? double.PositiveInfinity;
+        var confirmed = positions.Confirmed.GetValueOrDefault(request.Via);
+        if (lostUpTo <= positions.TrimmedTo || confirmed > lostUpTo) return false;
+
+        // The rollback may have come before any start since the hub's last confirmation.
+        var sinceStart = Math.Min(positions.Skipped?.Before ?? double.PositiveInfinity, positions.RestartGaps.FirstStartAfter(confirmed));
         return row.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > receipt && stamp.Version >= sinceStart && stamp.Version <= lostUpTo
             && PositionResolution.Wrote(group, stamp.Version));
     }
