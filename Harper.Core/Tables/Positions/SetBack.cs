@@ -36,7 +36,6 @@ public static class SetBack
             Through = own > 0 ? ImmutableDictionary<NodeName, double>.Empty.Add(self, own) : ImmutableDictionary<NodeName, double>.Empty,
             Floor = own > 0 ? floor.SetItem(self, own) : floor,
             Seen = seen,
-            RestartGaps = positions.RestartGaps,
             Run = positions.Run,
             EarlierRuns = positions.EarlierRuns,
             SeenRuns = positions.SeenRuns,
