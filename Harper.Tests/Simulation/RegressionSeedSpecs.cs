@@ -708,6 +708,15 @@ public sealed class RegressionSeedSpecs
     [InlineData("727351733:Eventual,EventualDdl,SmallThresholds,Trim,Purge,Resync,Join,Crashes,ClockJumps,ReadErrors,Swarm")]
     // The model lost two replicas of a row, and removed neither.
     [InlineData("727349579:FullySharded,HotCounter,Snapshots,SmallThresholds,Join,Partitions,FullDisk,ReadErrors,NodeLoss,RaftLogs,Swarm,UniqueAttribute")]
+    // An edge did not claim a deferred write that its restored hub had lost.
+    [InlineData("871056844:Edges,Snapshots,Trim,Purge,Join,Restore,Partitions,Stalls,Crashes,ClockJumps,FullDisk,NodeLoss,CounterRuns,EventualUpdates,"
+        + "RaftLogs,Swarm")]
+    // The model expected a session read of a write below lost versions, after a second rollback.
+    [InlineData("871203628:Eventual,Edges,Snapshots,SmallThresholds,Purge,Resync,Join,Restore,FilterChanges,Partitions,Crashes,ClockJumps,ReadErrors,"
+        + "DiskRollback,Swarm")]
+    // A repaired edge took its old writes for new ones.
+    [InlineData("871217563:Ddl,Edges,DeferredSync,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,ClockJumps,FullDisk,Corruption,"
+        + "CounterRuns,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

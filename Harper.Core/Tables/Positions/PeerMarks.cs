@@ -18,6 +18,16 @@ public static class PeerMarks
     }
 
     /// <summary>
+    /// The write that a handshake names, so that the peer notices if it has lost it. It may be a copied change that still waits for its time, unless a
+    /// Harper node may have sent that under a wrong origin.
+    /// </summary>
+    internal static double? ClaimAt(ReplicationPositions positions, NodeName peer)
+    {
+        var applied = Of(positions, peer);
+        return positions.Cursors.IsEmpty && positions.DeferredCopies.TryGetValue(peer, out var deferred) ? Math.Max(applied ?? 0, deferred) : applied;
+    }
+
+    /// <summary>
     /// The newest own change that is here or known to be lost. A peer that has a newer one has a change that this node does not know to be lost.
     /// </summary>
     public static double Known(ReplicationPositions positions, NodeName self) =>

@@ -68,14 +68,11 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
         if (_usualSkews.ContainsKey(node)) _usualSkews[node] += RestartMs;
         var intact = Nodes.FindAll(each => each is { HasLostFiles: false, IsDraining: false, Role: not NodeRole.Edge });
         Cluster.Workloads.ForEach(workload => workload.MayHaveLost((table, stamp) =>
-            MayBeReused(stamp)
+            (stamp.Origin == node.Self && MayBeReused(stamp))
             || !intact.Exists(each => Has(each, table, stamp) && !MayHaveOnlySum(each, table, stamp) && !MayHaveGap(each, stamp))));
         var last = new Stamp(node.VersionOf(node.Self), node.Self);
         _reusable.Add((last, node.Now));
         _unsent.AddRange(intact.Select(peer => (peer, peer.VersionOf(node.Self), last)));
-
-        bool MayBeReused(Stamp stamp) => stamp.Origin == node.Self
-            && _reusable.Exists(lost => lost.Last.Origin == stamp.Origin && lost.From < stamp.Version && stamp.Version < lost.Last.Version);
 
         // A copy from a rolled-back origin, or its next write, takes a vector past its lost writes, which may still be on this node only.
         bool MayHaveGap(SimulatedNode other, Stamp stamp) => stamp.Origin != node.Self && stamp.Origin != other.Self
@@ -95,6 +92,10 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
             || (node.VersionOf(stamp.Origin) >= stamp.Version && node.Engine.Positions.CoveredOf(stamp.Origin).Allows(table)
                 && node.Engine.Catalog.Find(table) is { Residency: null });
     }
+
+    /// <summary>Whether the origin made this write below the version of one that it had lost.</summary>
+    public bool MayBeReused(Stamp stamp) =>
+        _reusable.Exists(lost => lost.Last.Origin == stamp.Origin && lost.From < stamp.Version && stamp.Version < lost.Last.Version);
 
     private string? Crash()
     {

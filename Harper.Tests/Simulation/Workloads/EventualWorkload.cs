@@ -109,7 +109,9 @@ internal sealed class EventualWorkload : Workload
             Assert.Fail($"A read with a session token is stale: {wrong}\n{ReplicationTrace.Text(node)}");
 
         // A node that has lost its own writes passes over them until a peer tells it, and so do the nodes that follow it.
+        // A rollback can take a follower back to that time.
         bool IsPromised(Stamp stamp, bool wasReplicated) => accepted.GetValueOrDefault(stamp.Origin) >= stamp.Version
+            && !(node.HasLostFiles && Cluster.Get<NodeFaults>().MayBeReused(stamp))
             && (!Cluster.FileLosses.Contains(stamp.Origin) || (wasReplicated && node is { IsEstablished: true, HasLostFiles: false }));
     }
 }

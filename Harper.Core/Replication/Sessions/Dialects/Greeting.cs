@@ -27,7 +27,7 @@ internal static class Greeting
         name.Announcement is { } announced && announced.Capabilities.Contains(WireCapabilities.Vectors) ? announced : null;
 
     private static PeerAnnouncement Announcement(Guid node, ReplicationPositions positions, NodeName peer) =>
-        new(WireCapabilities.All, node, positions.Incarnation, positions.Head, PeerMarks.Of(positions, peer))
+        new(WireCapabilities.All, node, positions.Incarnation, positions.Head, PeerMarks.ClaimAt(positions, peer))
         {
             ForkedAt = positions.ForkedAt.TryGetValue(peer, out var forkedAt) ? forkedAt : null,
             IsIncomplete = !new ReplicaState(positions).Allows(ReplicaUse.Copy),

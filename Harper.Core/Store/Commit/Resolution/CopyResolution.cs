@@ -302,7 +302,8 @@ internal static class CopyResolution
         var row = group.Find(table, copied.Change.Key);
         if (UndecidedWrite.LeavesOut(group, row, copied.Stamp)) return;
         var isRelayed = source != copied.Stamp.Origin;
-        Merge(group, row, copied, out _, isLate: isRelayed && Edges.LateWrites.MayBeRelayedLate(group, row, copied.Stamp));
+        var changed = Merge(group, row, copied, out _, isLate: isRelayed && Edges.LateWrites.MayBeRelayedLate(group, row, copied.Stamp));
+        if (changed && !isRelayed && source != group.State.Self) RemoteResolution.Saw(group, copied.Stamp);
     }
 
     /// <summary>Merges a change of a row that another node of ours has (rule 34).</summary>
