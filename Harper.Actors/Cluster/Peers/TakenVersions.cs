@@ -10,13 +10,16 @@ internal static class TakenVersions
 {
     public const string Member = "taken";
 
+    /// <summary>The whole vector, which also has the origins for which the node cannot vouch. It shows a rollback (rule 22).</summary>
+    public const string VectorMember = "through";
+
     /// <summary>Must be called before the rows are read, so that it claims no change that they lack.</summary>
     public static ImmutableDictionary<NodeName, double> Of(IDatabaseEngine engine, TableName table) =>
         RowHealing.Taken(engine.Positions, engine.Counts.QuarantinedTransactions, table);
 
-    public static void Write(Utf8JsonWriter writer, ImmutableDictionary<NodeName, double> taken)
+    public static void Write(Utf8JsonWriter writer, ImmutableDictionary<NodeName, double> taken, string member = Member)
     {
-        writer.WriteStartObject(Member);
+        writer.WriteStartObject(member);
         foreach (var (origin, version) in taken) writer.WriteNumber(origin.Value, version);
         writer.WriteEndObject();
     }

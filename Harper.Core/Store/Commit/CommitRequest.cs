@@ -164,6 +164,9 @@ public abstract record CommitRequest
         /// <summary>What the peer's table had taken before the rows were read (<see cref="RowHealing.Taken"/>); null: the peer did not say.</summary>
         internal ImmutableDictionary<NodeName, double>? Taken { get; init; }
 
+        /// <summary>The peer's vector before the rows were read; null: the peer did not say.</summary>
+        internal ImmutableDictionary<NodeName, double>? Vector { get; init; }
+
         /// <summary>The table that must still have the name of the rows; null: any.</summary>
         internal TableDefinition? Compared { get; init; }
     }

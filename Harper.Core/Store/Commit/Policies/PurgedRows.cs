@@ -41,8 +41,9 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
             return new(group, isStale || (lacksPurges && (!isEstablished || hasNewIncarnation)));
         }
 
-        // A peer leaves out the origins for which it cannot vouch, so those do not count as behind.
-        return new(group, compared!.Taken is { } taken && PurgeState.IsRolledBack(group.Positions, source, group.Positions.Through.SetItems(taken)));
+        // An earlier release names only the origins for which it can vouch, so the others do not count as behind.
+        var vector = compared!.Vector ?? group.Positions.Through.SetItems(compared.Taken ?? []);
+        return new(group, PurgeState.IsRolledBack(group.Positions, source, vector));
     }
 
     public bool WouldResurrect(PendingRow row, in CopiedChange copied)
