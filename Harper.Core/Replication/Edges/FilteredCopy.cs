@@ -137,8 +137,8 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         var given = new Stamp(GivenMarks.Of(view, table, key), self);
         if (given.Version == 0) return null;
 
-        // The marked write may be overwritten, but not the withheld writes that were to be sent with it.
-        var hasEarlierWrite = filter.SendsLess(table.Name) && row.Stamps.Any(stamp => stamp.Origin == self && stamp < given);
+        // The marked write may be overwritten, but not the earlier writes, which the hub may lack too.
+        var hasEarlierWrite = row.Stamps.Any(stamp => stamp.Origin == self && stamp < given);
         return hasEarlierWrite || row.Has(given) ? given : null;
     }
 
