@@ -717,6 +717,21 @@ public sealed class RegressionSeedSpecs
     // A repaired edge took its old writes for new ones.
     [InlineData("871217563:Ddl,Edges,DeferredSync,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,ClockJumps,FullDisk,Corruption,"
         + "CounterRuns,RaftLogs,Swarm")]
+    // A hub that was rolled back twice ended its recovery with a rolled-back peer.
+    [InlineData("721861566:Edges,DeferredSync,Trim,Purge,Drain,Partitions,Crashes,ReadErrors,DiskRollback,CounterRuns,RaftLogs,Swarm,UniqueAttribute")]
+    // An edge's copy left out a put whose later patch a hub had overwritten.
+    [InlineData("721867327:Eventual,Edges,Snapshots,AsyncDurability,SmallThresholds,Trim,Purge,Resync,Verify,FilterChanges,Partitions,Stalls,Crashes,"
+        + "ClockJumps,Corruption,DiskRollback,Swarm")]
+    // A hub forgot a leaf's claim after it had copied from an edge.
+    [InlineData("721953234:Eventual,Leaves,Edges,ColdStart,Snapshots,AsyncDurability,SmallThresholds,Purge,FilterChanges,Partitions,Crashes,"
+        + "DiskRollback,Swarm")]
+    // A restored hub did not ask for a write that its restored edge had made below its lost ones.
+    [InlineData("721999598:Eventual,Edges,SmallThresholds,Trim,Purge,Verify,Drain,Restore,Partitions,Crashes,ClockJumps,FullDisk,DiskRollback,Swarm")]
+    // A consistency check took a purged row from a rolled-back peer that had a quarantine.
+    [InlineData("722079602:Eventual,Edges,AsyncDurability,Purge,Verify,Drain,FilterChanges,Partitions,Stalls,Crashes,ClockJumps,Corruption,DiskRollback,"
+        + "Swarm")]
+    // A restored hub streamed a purged row from the log of a rolled-back hub.
+    [InlineData("721907175:Edges,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

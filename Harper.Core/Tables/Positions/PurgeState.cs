@@ -21,6 +21,9 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// <summary>When the source re-created each table that other nodes may not have dropped. It lacks older rows that nobody has deleted.</summary>
     public ImmutableDictionary<TableName, double> RecreatedAt { get; init; } = [];
 
+    /// <summary>The incarnations of the source's other peers, except for its edges. The source's vector is valid for those.</summary>
+    public ImmutableDictionary<NodeName, Guid> Incarnations { get; init; } = [];
+
     /// <inheritdoc cref="ReplicationPositions.DamagedUpTo"/>
     public double LostUpTo { get; init; }
 
@@ -39,6 +42,7 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
         return new(positions.Settled.ToImmutableDictionary(origin => origin.Key, origin => origin.Value.Through), complete, stages)
         {
             RecreatedAt = recreated.ToImmutableDictionary(table => table.Name, table => table.Began),
+            Incarnations = positions.PeerIncarnations.Where(known => known.Key != peer && IsCurrent(positions, known)).ToImmutableDictionary(),
             LostUpTo = positions.DamagedUpTo,
             AcceptedLossUpTo = positions.AcceptedLossUpTo,
             IsAcknowledged = HasAcknowledged(positions, peer),
@@ -97,6 +101,9 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     {
         if (FollowsStaleCopy(receiver, source, incarnation) || ShowsRollbackOf(receiver, source)) return PurgedTo;
 
+        // A rolled-back source has forgotten the acknowledgements, but a receiver that knew its former incarnation was a member.
+        if (!IsStale && PeerMarks.HasNewIncarnation(receiver, source, incarnation) && AheadOf(receiver).Any()) return PurgedTo;
+
         // A new voter has acknowledged nothing, but may have rows from old Raft entries.
         return AheadOf(receiver).Where(origin => AgreedOrigin.Is(origin.Key) && receiver.Through.ContainsKey(origin.Key));
     }
@@ -140,6 +147,10 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
             return Math.Min(copiedTo, PurgedTo.GetValueOrDefault(origin));
         }
     }
+
+    private static bool IsCurrent(ReplicationPositions positions, KeyValuePair<NodeName, Guid> peer) =>
+        positions.FilterOfEdge(peer.Key) is null && !positions.Cursors.ContainsKey(peer.Key)
+        && peer.Value != Positions.Incarnations.Void && peer.Value != Positions.Incarnations.Unchecked;
 
     private static bool HasAcknowledged(ReplicationPositions positions, NodeName peer) =>
         positions.Confirmed.GetValueOrDefault(peer) >= positions.SettledTo;

@@ -86,6 +86,18 @@ public static class SetBack
         SetBackAt = null, PeerIncarnations = positions.PeerIncarnations.RemoveRange(positions.PeerIncarnations.Where(peer => peer.Value == Incarnations.Void).Select(peer => peer.Key)),
     };
 
+    /// <summary>
+    /// The copy that has healed a database stands for the other peers as its source knew them. If one of them was rolled back since, its new incarnation
+    /// must lead to a copy, and not to a stream from its log (rule 17).
+    /// </summary>
+    /// <param name="before">The positions before the copy ended.</param>
+    internal static ReplicationPositions WithIncarnationsOfSource(ReplicationPositions positions, ReplicationPositions before, CopyCursor copy)
+    {
+        if (before.SetBackAt is null || copy.Purges is not { } purges) return positions;
+        var forgotten = purges.Incarnations.Where(peer => PeerMarks.HasLostOf(before, peer.Key) && !positions.PeerIncarnations.ContainsKey(peer.Key));
+        return positions with { PeerIncarnations = positions.PeerIncarnations.SetItems(forgotten) };
+    }
+
     /// <summary>After the copy that has healed a database, requires one from each peer that has lost writes which that copy lacked (rule 16).</summary>
     internal static ReplicationPositions AwaitingOwnWrites(ReplicationPositions positions, CopyCursor copy, NodeName self)
     {
@@ -106,7 +118,7 @@ public static class SetBack
     /// deletes, but vouches for no third origin. The older changes of those origins would stay, or come from a log with no tombstone to stop them.
     /// </summary>
     /// <param name="before">The positions before the copy ended.</param>
-    internal static ReplicationPositions AfterCopyFromEdge(ReplicationPositions positions, ReplicationPositions before, CopyCursor copy)
+    internal static ReplicationPositions AfterCopyFromEdge(ReplicationPositions positions, ReplicationPositions before, CopyCursor copy, NodeName self)
     {
         if (positions.SetBackAt is not null || positions.FilterOfEdge(copy.Source) is null || copy.Purges is not { } purges) return positions;
         var purgedTo = purges.PurgedTo.Values.DefaultIfEmpty().Max();
@@ -118,7 +130,12 @@ public static class SetBack
         // The copy from that peer ends all claims, although it may lack what the other edges have claimed.
         var claimants = SourcesOf(positions).Except(sources).Where(edge => PeerMarks.HasLostOf(positions, edge));
         var marks = positions.PeerIncarnations.SetItems(claimants.Select(edge => KeyValuePair.Create(edge, Incarnations.Unchecked)));
-        return RequiringCopies(positions with { PeerIncarnations = marks }, sources) with { SetBackAt = purgedTo };
+
+        // The claims of the other peers are compared with that copy when it ends. An earlier copy may have cleared their versions.
+        var lostTo = positions.Floor.GetValueOrDefault(self);
+        var claims = sources.Where(peer => PeerMarks.HasLostOf(positions, peer))
+            .ToImmutableDictionary(peer => peer, peer => before.OwnWritesAt.GetValueOrDefault(peer, lostTo));
+        return RequiringCopies(positions with { PeerIncarnations = marks }, sources) with { SetBackAt = purgedTo, OwnWritesAt = claims };
     }
 
     /// <summary>

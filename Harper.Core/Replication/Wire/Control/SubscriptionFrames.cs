@@ -104,7 +104,7 @@ internal static class SubscriptionFrames
         if (frame.Source.Answers is { } answers) to.Member("answers", answers);
         if (frame.Source.Purges is not { } purges) return;
         to.Text("purges");
-        to.Map(purges.AcceptedLossUpTo > 0 ? 8 : 7);
+        to.Map(7 + (purges.AcceptedLossUpTo > 0 ? 1 : 0) + (purges.Incarnations.IsEmpty ? 0 : 1));
         to.Member("lost", purges.LostUpTo);
         if (purges.AcceptedLossUpTo > 0) to.Member("accepted", purges.AcceptedLossUpTo);
         to.Member("acknowledged", purges.IsAcknowledged);
@@ -118,6 +118,10 @@ internal static class SubscriptionFrames
         to.Text("recreated");
         to.Map(purges.RecreatedAt.Count);
         foreach (var (table, version) in purges.RecreatedAt.OrderBy(each => each.Key.Value, StringComparer.Ordinal)) to.Member(table.Value, version);
+        if (purges.Incarnations.IsEmpty) return;
+        to.Text("incarnations");
+        to.Map(purges.Incarnations.Count);
+        foreach (var (peer, incarnation) in purges.Incarnations.OrderBy(each => each.Key)) to.Member(peer.Value, incarnation.ToString());
     }
 
     public static CopyComplete CopyComplete(ref ControlReader reader, ref int left)
@@ -245,6 +249,18 @@ internal static class SubscriptionFrames
         return new CopySource(vector, floor, incarnation, records) { Only = only, Lacks = lacks, Answers = answers, Purges = purges };
     }
 
+    private static ImmutableDictionary<NodeName, Guid> IncarnationsOfPeers(ref ControlReader reader, string what)
+    {
+        var incarnations = ImmutableDictionary.CreateBuilder<NodeName, Guid>();
+        for (var count = reader.MapHeader(what); count > 0; count--)
+        {
+            var peer = new NodeName(reader.Text(what));
+            incarnations[peer] = PeerNameFrames.Id(ref reader, what);
+        }
+
+        return incarnations.ToImmutable();
+    }
+
     private static PurgeState Purges(ref ControlReader reader)
     {
         var purges = new PurgeState([], Complete: TableFilter.None, Stages: TableFilter.All);
@@ -264,6 +280,7 @@ internal static class SubscriptionFrames
                     var versions = Vector(ref reader, member).ToImmutableDictionary(each => new TableName(each.Key.Value), each => each.Value);
                     purges = purges with { RecreatedAt = versions };
                     break;
+                case "incarnations": purges = purges with { Incarnations = IncarnationsOfPeers(ref reader, member) }; break;
                 case "stages": purges = purges with { Stages = Filter(ref reader, member) }; break;
                 default: reader.Skip(); break;
             }

@@ -410,7 +410,8 @@ internal static class CopyResolution
         DeferredRows.OnCopyEnd(group, before.Through);
         group.Positions = SetBack.AwaitingOwnWrites(group.Positions, cursor, self);
         group.Positions = SetBack.AfterPartialRecovery(group.Positions, before, cursor, self);
-        group.Positions = SetBack.AfterCopyFromEdge(group.Positions, before, cursor);
+        group.Positions = SetBack.AfterCopyFromEdge(group.Positions, before, cursor, self);
+        group.Positions = SetBack.WithIncarnationsOfSource(group.Positions, before, cursor);
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         Edges.HubFollowing.OnCopyEnd(group, request);
         return new CommitResult.Applied(true);

@@ -124,6 +124,10 @@ internal sealed class SendingToOurs : SendingDialect
             return whole with { IsForDecided = positions.Floor.Any(at => Agreement.AgreedOrigin.Is(at.Key) && starts.GetValueOrDefault(at.Key) < at.Value) };
         }
 
+        // A restored hub has forgotten the edge's incarnation, so it does not ask for the writes that the edge has made below its lost ones.
+        if (context.Rows?.Edge == self && ownAtPeer.After > Math.Max(positions.TrimmedTo, positions.Confirmed.GetValueOrDefault(peer)))
+            return FullCopy(plan, positions, "it has not confirmed a copy since this node lost writes", self, since: 0);
+
         // A peer that has this node's trimmed writes must still confirm them, or a drain would never end.
         var ownFloor = context.Rows is null ? Math.Min(positions.Floor.GetValueOrDefault(self), positions.Head) : 0;
         return new SendAnswer.Stream(GoingOn(plan with { RowsAfter = confirmed, Reaches = ownFloor }));
