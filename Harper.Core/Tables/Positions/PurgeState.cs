@@ -99,10 +99,7 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// <summary>For each origin, the version up to which the receiver's rows may have missed a purged delete.</summary>
     public IEnumerable<KeyValuePair<NodeName, double>> MissedBy(ReplicationPositions receiver, NodeName source, Guid incarnation)
     {
-        if (FollowsStaleCopy(receiver, source, incarnation) || ShowsRollbackOf(receiver, source)) return PurgedTo;
-
-        // A rolled-back source has forgotten the acknowledgements, but a receiver that knew its former incarnation was a member.
-        if (!IsStale && PeerMarks.HasNewIncarnation(receiver, source, incarnation) && AheadOf(receiver).Any()) return PurgedTo;
+        if (ShowsMissedDeletes(receiver, source, incarnation) || ShowsRollbackOf(receiver, source)) return PurgedTo;
 
         // A new voter has acknowledged nothing, but may have rows from old Raft entries.
         return AheadOf(receiver).Where(origin => AgreedOrigin.Is(origin.Key) && receiver.Through.ContainsKey(origin.Key));
@@ -134,11 +131,13 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// since, or the receiver is a new member, which takes over this source's purges and must therefore apply them now.
     /// The receiver may have purged past the lost deletes before that node recovered, so its own purges prove nothing in the first case.
     /// </summary>
-    private bool FollowsStaleCopy(ReplicationPositions receiver, NodeName source, Guid incarnation)
+    private bool ShowsMissedDeletes(ReplicationPositions receiver, NodeName source, Guid incarnation)
     {
         if (IsStale) return false;
         var hasRecovered = PeerMarks.HasNewIncarnation(receiver, source, incarnation);
-        if (hasRecovered && CopiedAndPurgedTo(source) > 0) return true;
+
+        // A recovered source has forgotten the acknowledgements, but a receiver that knew its former incarnation was a member.
+        if (hasRecovered && (CopiedAndPurgedTo(source) > 0 || AheadOf(receiver).Any())) return true;
         return !IsAcknowledged && PurgedTo.Keys.Any(origin => CopiedAndPurgedTo(origin) > receiver.Settled.GetValueOrDefault(origin).Through);
 
         double CopiedAndPurgedTo(NodeName origin)

@@ -8,7 +8,7 @@ namespace Harper.Core.Positions;
 /// </summary>
 internal sealed record RestartGaps(ImmutableArray<(double After, double Before)> Ranges)
 {
-    public const int MaxRanges = 32;
+    private const int MaxRanges = 32;
 
     public static readonly RestartGaps None = new([]);
 
