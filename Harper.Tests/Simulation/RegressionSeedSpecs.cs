@@ -732,6 +732,8 @@ public sealed class RegressionSeedSpecs
         + "Swarm")]
     // A restored hub streamed a purged row from the log of a rolled-back hub.
     [InlineData("721907175:Edges,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,Swarm")]
+    // A rolled-back edge did not learn of the lost writes that a relay brought to its hub.
+    [InlineData("259115203:Edges,SmallThresholds,Purge,Restore,Partitions,Crashes,FullDisk,Corruption,DiskRollback,Swarm,UniqueAttribute")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

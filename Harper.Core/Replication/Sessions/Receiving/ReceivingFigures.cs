@@ -9,6 +9,9 @@ internal sealed record Figures
     /// <summary>The greatest version or position that has come.</summary>
     public double LastReceived { get; init; }
 
+    /// <summary>The greatest version of a transaction that has come, whatever its origin.</summary>
+    public double LastVersion { get; init; }
+
     public double? LastReceivedAt { get; init; }
 
     public bool LastWasRecord { get; init; }
@@ -53,6 +56,7 @@ internal static class ReceivingFigures
 
     public static void OnTransaction(ReceivingSteps step, ReceivedTransaction transaction, in Intake intake) => step.Figures = step.Figures with
     {
+        LastVersion = Math.Max(step.Figures.LastVersion, transaction.Stamp.Version),
         Transactions = step.Figures.Transactions + 1,
         Records = step.Figures.Records + transaction.Changes.Length,
         Dropped = step.Figures.Dropped + intake.Dropped,

@@ -60,6 +60,7 @@ internal static class CoveredOrigins
         var (before, positions) = (step.Lacking.Vain, step.Moment.Positions);
         if (step.State.Phase != ReceivingPhase.Streaming || !positions.HasHistory) return;
         var (lacking, isBehind) = Lacking(step);
+        isBehind |= EdgeMayHaveLostWrites(step.State, positions);
 
         // The count falls step by step. Otherwise a node that lacks something again and again would copy all the time.
         if (lacking.IsNone && !isBehind)
@@ -81,6 +82,14 @@ internal static class CoveredOrigins
         Looked(step, mayAskHow ? 0 : step.Moment.Now, mayAskHow ? vain : before);
         if (mayAskHow) ReceivingRequests.Send(step, copy: false);
     }
+
+    /// <summary>
+    /// Whether a relay has brought writes of an edge that the edge itself has neither named nor sent. No stream returns them to the edge, so only a
+    /// new request can tell it of a rollback (rule 16).
+    /// </summary>
+    private static bool EdgeMayHaveLostWrites(ReceivingState state, ReplicationPositions positions) =>
+        state is { Context.IsFromEdge: true, Context.Peer: var edge, Pending: 0, Passing.Through: { } atRequest }
+        && positions.Through.GetValueOrDefault(edge) > Math.Max(atRequest.GetValueOrDefault(edge), state.Figures.LastVersion);
 
     private static void Looked(ReceivingSteps step, double at, int vain) => step.Lacking = new LackingSearch { At = at, Vain = vain };
 
