@@ -79,7 +79,10 @@ internal sealed class OperatorSteps(SimulatedCluster cluster) : Workload(cluster
         var rows = RowExchangeCodec.Read(name, RowExchangeCodec.Write(view, table, null, null, int.MaxValue));
         return new CommitRequest.MergeRows(rows, node.Self)
         {
-            IsAsked = false, Taken = TakenVersions.Of(node.Engine, name), Vector = node.Engine.Positions.Through, Compared = table,
+            IsAsked = false,
+            Taken = TakenVersions.Of(node.Engine, name),
+            Vector = node.Engine.Positions.Through,
+            Compared = table,
         };
     }
 
