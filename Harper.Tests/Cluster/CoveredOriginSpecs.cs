@@ -39,8 +39,11 @@ public sealed class CoveredOriginSpecs : ClusterSpecBase
         Assert.Equal(TableFilter.AllBut([new TableName("cat")]), Covers(less, origin));
 
         // The one that took fewer is opened: it gets them too, and what it knew of it outlives it.
+        // The third node is down meanwhile. It would supply the table if its link came up before the origin's.
+        await joins.DisposeAsync();
         less = await RestartAsync(less);
         Assert.Equal(TableFilter.AllBut([new TableName("cat")]), Covers(less, origin));
+        await RestartAsync(joins);
         await less.CallAsync(new { operation = "add_node", hostname = origin.Name });
         await SameAsync("cat");
         await Wait.UntilAsync(() => Covers(less, origin) == TableFilter.All, "and lacks nothing any more");
