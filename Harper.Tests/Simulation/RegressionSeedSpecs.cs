@@ -734,6 +734,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("721907175:Edges,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,Swarm")]
     // A rolled-back edge did not learn of the lost writes that a relay brought to its hub.
     [InlineData("259115203:Edges,SmallThresholds,Purge,Restore,Partitions,Crashes,FullDisk,Corruption,DiskRollback,Swarm,UniqueAttribute")]
+    // An edge missed a hub's rollback that a filtered stream from its other hub showed.
+    [InlineData("212035462:Edges,Trim,Purge,Resync,Restore,Partitions,Crashes,FullDisk,ReadErrors,Corruption,DiskRollback,Sql,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -52,7 +52,7 @@ internal static class RemoteResolution
     {
         var (origin, forks) = (request.Transaction.Stamp.Origin, group.Positions.ForkedAt);
         if (request.Via == origin) forks = forks.Remove(origin);
-        else if (request.Previous < through && request.Under is null && !forks.ContainsKey(origin) && group.Positions.PeerIncarnations.ContainsKey(origin))
+        else if (request.Previous < through && !forks.ContainsKey(origin) && group.Positions.PeerIncarnations.ContainsKey(origin))
             forks = forks.Add(origin, through);
         if (forks != group.Positions.ForkedAt) group.Positions = group.Positions with { ForkedAt = forks };
     }
