@@ -122,6 +122,21 @@ public sealed class VerificationSpecs : ClusterSpecBase
         Assert.Equal(400, refused.Status);
     }
 
+    [Fact]
+    public async Task An_exchange_of_rows_should_return_the_vector_of_the_node()
+    {
+        var node = await StartAsync(1);
+        await node.InsertAsync("dog", 1, "Rex");
+        var version = node.Databases.Find(DatabaseName.Data)!.Engine.Positions.Through[new NodeName(node.Name)];
+
+        var exchange = new { operation = "exchange_rows", database = "data", table = "dog", rows = "" };
+        var (status, answer) = await node.TryCallAsync(exchange, new(null, true, Node: "127.0.95.2"));
+
+        Assert.Equal(200, status);
+        Assert.Equal(version, answer.GetProperty("through").GetProperty(node.Name).GetDouble());
+        Assert.Equal(version, answer.GetProperty("taken").GetProperty(node.Name).GetDouble());
+    }
+
     private static int Copies(ClusterNode node) =>
         node.Board.All.Sum(peer => peer.Databases.GetValueOrDefault("data")?.Receiving is { Copying: false } receiving ? receiving.CopiesCompleted : 0);
 

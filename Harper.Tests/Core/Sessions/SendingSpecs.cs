@@ -348,6 +348,19 @@ public sealed class SendingSpecs
     }
 
     [Fact]
+    public void Rule_21_a_copy_that_cannot_resume_should_not_repeat_the_start_position_of_the_interrupted_one()
+    {
+        var trimmed = Here with { Floor = Vector((Third, 400)) };
+        var resume = new CopyResume(trimmed.Head, Dog, Harper.Core.Keys.KeyCodec.FromNumber(3), CopyWalk.OrderVersion);
+        var entry = new SubscriptionEntry(Self, Now - 5) { CopyResume = resume };
+
+        var plan = Of<SendingEffect.Copy>(Ask(Start(trimmed, OursNamed(Peer)), trimmed, entry, new SubscriptionEntry(Third, 300))).Plan;
+
+        Assert.Equal(CopyPlace.Beginning, plan.Start);
+        Assert.True(plan.StartPosition < resume.StartTime);
+    }
+
+    [Fact]
     public void A_database_that_is_not_here_should_be_answered_politely_and_kept_silent()
     {
         var step = Ask(Start(null, OriginalNamed(Peer)), null, new SubscriptionEntry(Self, 0));

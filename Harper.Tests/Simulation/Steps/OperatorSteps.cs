@@ -77,13 +77,7 @@ internal sealed class OperatorSteps(SimulatedCluster cluster) : Workload(cluster
         if (view.Catalog.Find(name) is not { IsRouted: false, Replicate: not false } table) return null;
         if (name == FullyShardedWorkload.Table || !node.Replica.Allows(ReplicaUse.Count, table)) return null;
         var rows = RowExchangeCodec.Read(name, RowExchangeCodec.Write(view, table, null, null, int.MaxValue));
-        return new CommitRequest.MergeRows(rows, node.Self)
-        {
-            IsAsked = false,
-            Taken = TakenVersions.Of(node.Engine, name),
-            Vector = node.Engine.Positions.Through,
-            Compared = table,
-        };
+        return ExchangeVectors.Of(node.Engine, name).Merge(rows, node.Self) with { IsAsked = false, Compared = table };
     }
 
     private string InterruptCopy()

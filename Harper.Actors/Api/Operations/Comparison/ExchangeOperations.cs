@@ -162,23 +162,21 @@ public sealed class ExchangeOperations(IDatabaseDirectory databases) : IOperatio
         // After a rename that only one side has, the name stands for two tables.
         if (call.Fields.Element("began") is { ValueKind: System.Text.Json.JsonValueKind.Number } began && began.GetDouble() != table.Began)
             throw new OperationError(409, $"Table '{table.Name}' was renamed or replaced, and one node does not have that change yet: compare again");
-        var (taken, vector) = (TakenVersions.Of(database.Engine, table.Name), database.Engine.Positions.Through);
+        var vectors = ExchangeVectors.Of(database.Engine, table.Name);
         byte[] own;
         using (var view = database.OpenView()) own = RowExchangeCodec.Write(view, table, arguments.After, arguments.UpTo, MaxBytes);
         try
         {
             var theirs = RowExchangeCodec.Read(arguments.Table, arguments.Rows);
             var from = new NodeName(call.Caller.Node ?? call.Caller.User ?? "");
-            var rows = new CommitRequest.MergeRows(theirs, from) { IsAsked = arguments.IsAsked, Taken = TakenVersions.Read(call.Fields.Element(TakenVersions.Member)) };
-            rows = rows with { Compared = table, Vector = TakenVersions.Read(call.Fields.Element(TakenVersions.VectorMember)) };
+            var rows = ExchangeVectors.Read(name => call.Fields.Element(name)).Merge(theirs, from) with { IsAsked = arguments.IsAsked, Compared = table };
             var merged = await database.CommitOrThrowAsync<CommitResult.Maintained>(rows).ConfigureAwait(false);
             return new OperationAnswer(200, writer =>
             {
                 writer.WriteStartObject();
                 writer.WriteNumber("healed", merged.Count);
                 writer.WriteBase64String("rows", own);
-                TakenVersions.Write(writer, taken);
-                TakenVersions.Write(writer, vector, TakenVersions.VectorMember);
+                vectors.Write(writer);
                 writer.WriteEndObject();
             });
         }

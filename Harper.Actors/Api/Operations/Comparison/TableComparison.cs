@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
@@ -140,15 +139,14 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
         {
             var theirs = await CallAsync("range_digest", range.After, range.UpTo, default, cancellation).ConfigureAwait(false);
             if (Matches(range, theirs)) continue;
-            var taken = (TakenVersions.Of(database.Engine, table), database.Engine.Positions.Through);
+            var vectors = ExchangeVectors.Of(database.Engine, table);
             var own = OwnRows(range);
             await _contents.GiveAsync(RowExchangeCodec.Read(table, own), cancellation).ConfigureAwait(false);
-            var answer = await CallAsync("exchange_rows", range.After, range.UpTo, own, cancellation, isAsked: isAsked, taken: taken).ConfigureAwait(false);
+            var answer = await CallAsync("exchange_rows", range.After, range.UpTo, own, cancellation, isAsked: isAsked, vectors: vectors).ConfigureAwait(false);
             var rows = RowExchangeCodec.Read(table, answer.GetProperty("rows").GetBytesFromBase64());
             await _contents.FetchAsync(rows, cancellation).ConfigureAwait(false);
-            var takenThere = answer.TryGetProperty(TakenVersions.Member, out var member) ? TakenVersions.Read(member) : null;
-            var vectorThere = answer.TryGetProperty(TakenVersions.VectorMember, out member) ? TakenVersions.Read(member) : null;
-            var merge = new CommitRequest.MergeRows(rows, peer) { IsAsked = isAsked, Taken = takenThere, Vector = vectorThere, Compared = _compared };
+            var vectorsThere = ExchangeVectors.Read(name => answer.TryGetProperty(name, out var member) ? member : null);
+            var merge = vectorsThere.Merge(rows, peer) with { IsAsked = isAsked, Compared = _compared };
             var merged = await database.CommitOrThrowAsync<CommitResult.Maintained>(merge).ConfigureAwait(false);
             here += merged.Count;
             there += answer.GetProperty("healed").GetInt64();
@@ -174,8 +172,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
 
     private Task<JsonElement> CallAsync(
         string operation, RecordKey? after, RecordKey? upTo, ReadOnlyMemory<byte> rows, CancellationToken cancellation,
-        DigestForm form = DigestForm.Full, bool isAsked = true,
-        (ImmutableDictionary<NodeName, double> Versions, ImmutableDictionary<NodeName, double> Vector)? taken = null)
+        DigestForm form = DigestForm.Full, bool isAsked = true, ExchangeVectors? vectors = null)
     {
         var buffer = new ArrayBufferWriter<byte>(256);
         using (var writer = new Utf8JsonWriter(buffer))
@@ -186,12 +183,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
             writer.WriteString("table", table.Value);
             if (form == DigestForm.Values) writer.WriteString("form", "values");
             if (operation == "table_digest") writer.WriteBoolean("times", true);
-            if (taken is var (versions, vector))
-            {
-                TakenVersions.Write(writer, versions);
-                TakenVersions.Write(writer, vector, TakenVersions.VectorMember);
-            }
-
+            vectors?.Write(writer);
             if (after is { } first) writer.WriteBase64String("after", first.Span);
             if (upTo is { } last) writer.WriteBase64String("up_to", last.Span);
             if (operation == "exchange_rows") writer.WriteBase64String("rows", rows.Span);

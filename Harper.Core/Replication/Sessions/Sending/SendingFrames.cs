@@ -63,8 +63,7 @@ internal static class SendingFrames
 
         // The writer must check this before the peer copies from here. After that the peer has newer changes of this node, and no longer says that there were
         // others (rule 16).
-        if (step.State.Theirs is not { Through: { } seen } theirs || step.Moment is null) return;
-        if (theirs.ForkedAt is { } forkedAt) LostWriteClaims.Ask(step, forkedAt);
-        LostWriteClaims.Ask(step, seen);
+        if (step.State.Theirs is not { } theirs || step.Moment is null) return;
+        foreach (var claim in theirs.Claims) LostWriteClaims.Ask(step, claim);
     }
 }

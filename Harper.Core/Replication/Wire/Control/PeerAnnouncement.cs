@@ -20,6 +20,9 @@ public sealed record PeerAnnouncement(
     /// <summary>An earlier write of the receiver, which its newer ones may not follow. See <see cref="Positions.ReplicationPositions.ForkedAt"/>.</summary>
     internal double? ForkedAt { get; init; }
 
+    /// <summary>The writes of the receiver that it must look for in its log, oldest first (rule 16).</summary>
+    internal ImmutableArray<double> Claims => Through is not { } newest ? [] : ForkedAt is { } forkedAt ? [forkedAt, newest] : [newest];
+
     /// <summary>For each table of a dialler that has replaced another, the version at which it did (rule 54); null: there is none.</summary>
     internal ImmutableDictionary<TableName, double>? Replaced { get; init; }
 

@@ -196,7 +196,6 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         }
 
         // The writer checks this even when this node has written newer changes since: the log shows whether it has that very write.
-        if (theirs.ForkedAt is { } forkedAt) step.Apply(new CommitRequest.OwnWritesAhead(forkedAt, context.Peer), null);
-        step.Apply(new CommitRequest.OwnWritesAhead(seen, context.Peer), null);
+        foreach (var claim in theirs.Claims) step.Apply(new CommitRequest.OwnWritesAhead(claim, context.Peer), null);
     }
 }
