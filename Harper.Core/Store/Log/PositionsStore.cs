@@ -51,6 +51,7 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.Hub, before?.Hubs, after.Hubs, origins, WriteHub);
         WriteEach(batch, MetaKind.Confirmed, before?.Confirmed, after.Confirmed, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.SeenRuns, before?.SeenRuns, after.SeenRuns, origins, static (to, runs) => to.Bytes(ReplicaRun.Write(runs.AsSpan())));
+        WriteEach(batch, MetaKind.ForkedAt, before?.ForkedAt, after.ForkedAt, origins, static (to, version) => to.Double(version));
         WriteEach(batch, MetaKind.PeerIncarnation, before?.PeerIncarnations, after.PeerIncarnations, origins, static (to, guid) => to.Guid(guid));
         WriteEach(batch, MetaKind.Taken, before?.Taken, after.Taken, origins, WriteFilter);
         WriteEach(batch, MetaKind.Covers, before?.Covers, after.Covers, origins, WriteFilter);
@@ -111,6 +112,7 @@ internal static class PositionsStore
             MetaKind.Run => positions with { Run = ReplicaRun.Read(value) },
             MetaKind.EarlierRuns => positions with { EarlierRuns = ReplicaRun.ReadAll(value) },
             MetaKind.SeenRuns => positions with { SeenRuns = positions.SeenRuns.SetItem(origins.Name(origin), ReplicaRun.ReadAll(value)) },
+            MetaKind.ForkedAt => positions with { ForkedAt = positions.ForkedAt.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.PeerIncarnation => positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(origins.Name(origin), parser.Guid()) },
             MetaKind.Taken => positions with { Taken = positions.Taken.SetItem(origins.Name(origin), ReadFilter(ref parser)) },
             MetaKind.Covers => positions with { Covers = positions.Covers.SetItem(origins.Name(origin), ReadFilter(ref parser)) },

@@ -262,7 +262,7 @@ public sealed record ReplicationPositions
 
     /// <summary>
     /// Origin → its last version here, if a relay has then brought a copy, or a transaction that does not follow it. The origin may have lost that write in
-    /// a rollback, so the next handshake names it beside the newest one (rule 16). It is not stored.
+    /// a rollback, so the next handshake names it beside the newest one (rule 16).
     /// </summary>
     internal ImmutableDictionary<NodeName, double> ForkedAt { get; init; } = [];
 

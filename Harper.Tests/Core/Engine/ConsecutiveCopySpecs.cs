@@ -136,6 +136,7 @@ public sealed class ConsecutiveCopySpecs : IDisposable
         Copy(CopyFrom(Other, [new(Peer, 200)]), []);
 
         Assert.Equal(100, Positions.ForkedAt[Peer]);
+        Assert.Equal(100, _database.Reopen().Positions.ForkedAt[Peer]);
     }
 
     [Fact]

@@ -47,6 +47,7 @@ internal enum MetaKind : byte
     Run,
     EarlierRuns,
     SeenRuns,
+    ForkedAt,
     Survey = 60,
     Disguised = 70,
     FormerValues,
