@@ -736,6 +736,24 @@ public sealed class RegressionSeedSpecs
     [InlineData("259115203:Edges,SmallThresholds,Purge,Restore,Partitions,Crashes,FullDisk,Corruption,DiskRollback,Swarm,UniqueAttribute")]
     // An edge missed a hub's rollback that a filtered stream from its other hub showed.
     [InlineData("212035462:Edges,Trim,Purge,Resync,Restore,Partitions,Crashes,FullDisk,ReadErrors,Corruption,DiskRollback,Sql,RaftLogs,Swarm")]
+    // A leaf lost its write to a re-created table, because its log was trimmed before the drop arrived.
+    [InlineData("257500193:EventualDdl,Leaves,Snapshots,SmallThresholds,Trim,Purge,Partitions,Crashes,FullDisk,CounterRuns,Sql,RaftLogs,ActiveActive,"
+        + "Swarm,Publications")]
+    // A rolled-back node kept a row whose tombstone the source purged during the copy.
+    [InlineData("257503642:Snapshots,Trim,Purge,Resync,Drain,Restore,Partitions,Crashes,FullDisk,ReadErrors,DiskRollback,EventualUpdates,Swarm")]
+    // A repaired node copied the rows of two swapped tables to a peer that lacked the swap.
+    [InlineData("967703115:Eventual,Ddl,Purge,Resync,Partitions,FullDisk,Corruption,DiskRollback,RaftLogs,Swarm")]
+    // A restored node sent its own deferred increment again, and a peer that had folded it added it twice.
+    [InlineData("967704035:Eventual,AsyncDurability,SmallThresholds,Trim,Purge,Restore,Stalls,Crashes,ClockJumps,ReadErrors,Corruption,Swarm")]
+    // A rolled-back node took its own lost delete of an expiring row for an eviction.
+    [InlineData("334398628:Expiry,SmallThresholds,DiskRollback,Swarm")]
+    // A drop destroyed a row that its node had copied, but still deferred.
+    [InlineData("334403028:Ddl,EventualDdl,ColdStart,SmallThresholds,Trim,Join,Partitions,Crashes,ClockJumps,RaftLogs,Swarm")]
+    // A repaired edge forgot its purges, and took a deleted row back from a repaired hub.
+    [InlineData("548795396:Eventual,Edges,AsyncDurability,SmallThresholds,Trim,Purge,Verify,Join,Restore,FilterChanges,Partitions,Stalls,Crashes,"
+        + "ClockJumps,Corruption,DiskRollback,NodeLoss,Swarm")]
+    // A repair after a power loss removed a new write whose version was below a lost one.
+    [InlineData("548797090:Eventual,Snapshots,AsyncDurability,Purge,Partitions,Crashes,ClockJumps,FullDisk,Corruption,DiskRollback,Sql,ActiveActive,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
 using Harper.Core.Records;
 using Harper.Core.TransactionLog;
 
@@ -43,6 +44,7 @@ internal static class MissedRows
         }
 
         foreach (var transaction in repeated) group.Log(transaction.Stamp, RemoteResolution.Unordered, transaction.User, transaction.Changes);
+        if (logsAgain) CopyIfTrimmed(group, table, first);
     }
 
     /// <summary>The transactions after a position of the log, including those of this group.</summary>
@@ -58,6 +60,15 @@ internal static class MissedRows
         }
 
         foreach (var transaction in group.Logged) yield return group.WithoutWithdrawn(transaction);
+    }
+
+    /// <summary>Changes that arrived while the table was dropped are gone once the log is trimmed. Only a copy can bring them again.</summary>
+    private static void CopyIfTrimmed(CommitGroup group, TableState table, double since)
+    {
+        var positions = group.Positions;
+        var trimmed = positions.Floor.Where(origin => origin.Value >= since).Select(origin => origin.Key)
+            .Where(origin => origin != group.State.Self && !AgreedOrigin.Is(origin) && !positions.Cursors.ContainsKey(origin));
+        group.Positions = CoverResolution.Without(positions, table.Name, [.. trimmed]);
     }
 
     /// <summary>Returns the changes that have had an effect.</summary>

@@ -56,13 +56,16 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// </summary>
     public static ReplicationPositions Inherit(ReplicationPositions positions, CopyCursor copy)
     {
-        if (copy is not { Purges: { } purges, Since: null, ShowsDeletes: true } || positions.RowFilters.ContainsKey(copy.Source)) return positions;
+        if (copy is not { Purges: { } purges, Since: null, ShowsDeletes: true } || positions.FilterOfEdge(copy.Source) is not null) return positions;
+
+        // On an edge, SettledTo also says that all hubs have its writes, which one hub's purge does not show.
+        var isFromHub = positions.RowFilters.ContainsKey(copy.Source);
         foreach (var (origin, purgedTo) in purges.PurgedTo)
         {
             var (known, upTo) = (positions.Settled.GetValueOrDefault(origin), Math.Min(purgedTo, copy.Vector.GetValueOrDefault(origin)));
             if (upTo <= known.Through || positions.Cursors.ContainsKey(origin)) continue;
             var settled = positions.Settled.SetItem(origin, known with { Through = upTo });
-            positions = positions with { Settled = settled, SettledTo = Math.Max(positions.SettledTo, upTo) };
+            positions = positions with { Settled = settled, SettledTo = isFromHub ? positions.SettledTo : Math.Max(positions.SettledTo, upTo) };
         }
 
         return positions;
@@ -86,6 +89,13 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
         }
 
         return positions;
+    }
+
+    /// <summary>Whether a peer has acknowledged all deletes whose tombstones are purged here.</summary>
+    public static bool HasAcknowledged(ReplicationPositions positions, NodeName peer)
+    {
+        var confirmed = positions.Confirmed.GetValueOrDefault(peer);
+        return confirmed >= positions.SettledTo && positions.Settled.Values.All(origin => confirmed >= origin.Through);
     }
 
     /// <summary>Whether a peer's vector lacks deletes that the peer had acknowledged, and whose tombstones are purged here.</summary>
@@ -150,9 +160,6 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     private static bool IsCurrent(ReplicationPositions positions, KeyValuePair<NodeName, Guid> peer) =>
         positions.FilterOfEdge(peer.Key) is null && !positions.Cursors.ContainsKey(peer.Key)
         && peer.Value != Positions.Incarnations.Void && peer.Value != Positions.Incarnations.Unchecked;
-
-    private static bool HasAcknowledged(ReplicationPositions positions, NodeName peer) =>
-        positions.Confirmed.GetValueOrDefault(peer) >= positions.SettledTo;
 
     /// <summary>The changes of Harper nodes arrive in any order, so a vector may lag behind them.</summary>
     private static bool IsBehind(ReplicationPositions positions, ImmutableDictionary<NodeName, double> vector, NodeName origin, double version) =>

@@ -38,6 +38,9 @@ internal sealed class ReceivedVersions
             origin.Value.ByDefault,
             [.. origin.Value.Tables.Select(table => table.Value)],
             positions.Parts.GetValueOrDefault(origin.Key, []).ToDictionary(table => table.Key.Value, table => table.Value)));
+
+        // The vector passes over copied changes that still wait for their time, and does not show which tables they are for.
+        foreach (var origin in positions.DeferredCopies.Keys) filtered[origin.Value] = new FilteredOrigin(ByDefault: false, [], []);
         var edge = positions.RowFilters.Where(peer => peer.Value.Edge != peer.Key).Select(peer => peer.Value.Edge.Value).FirstOrDefault();
         return new(new Stored(ByName(positions.CopyVector), ByName(unordered), filtered, edge, positions.Since ?? 0));
     }

@@ -212,7 +212,7 @@ public static class SetBack
         positions with { PeerIncarnations = positions.PeerIncarnations.SetItems(peers.Select(peer => KeyValuePair.Create(peer, Incarnations.Void))) };
 
     /// <summary>For each origin, the version up to which a row that a copy lacks was deleted. Empty: the copy deletes nothing (rule 22).</summary>
-    internal static ImmutableDictionary<NodeName, double> SweptBy(ReplicationPositions positions, CopyCursor copy)
+    internal static ImmutableDictionary<NodeName, double> SweptBy(ReplicationPositions positions, CopyCursor copy, NodeName self)
     {
         // A copy of an original has no vector, and one of new rows or new tables tells nothing about older rows.
         if (copy.SourceIncarnation == Incarnations.OfOriginal || copy.Since is not null || copy.IsPartial || !copy.ShowsDeletes) return [];
@@ -224,6 +224,10 @@ public static class SetBack
             var upTo = Math.Min(version, Math.Max(restoredAt, missed.GetValueOrDefault(origin)));
             // The vector of a stale source includes its own lost writes.
             if (origin == copy.Source && copy.Purges is { IsStale: true } stale) upTo = Math.Min(upTo, stale.PurgedTo.GetValueOrDefault(origin));
+
+            // After a repair, no log shows whether the source's vector has skipped writes of this node. A row that is newer than all purges was not deleted.
+            var mayPassUnsent = origin == self && positions is { SetBackAt: not null, Missing.Cause: MissingCause.Repair };
+            if (mayPassUnsent && copy.Purges is { } purges) upTo = Math.Min(upTo, purges.PurgedTo.Values.DefaultIfEmpty().Max());
             if (upTo > 0) swept = swept.Add(origin, upTo);
         }
 

@@ -128,6 +128,46 @@ public sealed class ConsecutiveCopySpecs : IDisposable
     }
 
     [Fact]
+    public void A_copy_from_a_recovered_origin_should_bring_its_lost_delete_of_an_expiring_row()
+    {
+        var expiresAt = _database.Now + 60_000;
+        Update(new PositionUpdate.PeerIncarnation(Peer, Guid.NewGuid()));
+        _database.Receive(Peer, 100, 0, Records.Put("a", ("secret", 1)).Expiring(expiresAt, default));
+        var patch = Records.Patch("a", ("x", 2)).Expiring(expiresAt, default);
+        _database.Receive(Peer, 300, 100, patch);
+
+        Copy(CopyFrom(Peer, [new(Peer, 300)]), [new(Records.Remove("a"), new(200, Peer)), new(patch, new(300, Peer))]);
+
+        Assert.Equal("id=a x=2", _database.Read("a"));
+    }
+
+    [Fact]
+    public void An_edge_should_not_take_back_a_row_that_its_first_hub_had_purged()
+    {
+        ImmutableDictionary<TableName, RowCondition> byStore = [new(new TableName("stock"), new RowCondition("store", ["1"]))];
+        var filter = new RowFilter(_database.Name, byStore, byStore);
+        Update(new PositionUpdate.FiltersRows(Peer, filter));
+        Update(new PositionUpdate.FiltersRows(Other, filter));
+        Copy(CopyFrom(Peer, [new(Peer, 200)]) with { Purges = new([new(Peer, 200)], TableFilter.All, TableFilter.All) }, []);
+
+        var stale = new PurgeState([], TableFilter.All, TableFilter.All) { IsStale = true };
+        Copy(CopyFrom(Other, [new(Peer, 100)]) with { Purges = stale }, [new(Records.Put("a"), new(100, Peer))]);
+
+        Assert.Null(_database.Read("a"));
+    }
+
+    [Fact]
+    public void A_drop_should_not_count_a_copied_row_as_received_while_it_is_deferred()
+    {
+        var early = new Stamp(_database.Now + 90_000, Other);
+
+        Copy(CopyFrom(Peer, [new(Other, early.Version)]), [new(Records.Put("a"), early)]);
+
+        Assert.Null(_database.Read("a"));
+        Assert.False(ReceivedVersions.Of(Positions).Covers(TestDatabase.Dogs, early, isOrdered: true));
+    }
+
+    [Fact]
     public void A_node_should_name_its_earlier_version_to_an_origin_that_a_third_node_s_copy_has_advanced()
     {
         Update(new PositionUpdate.PeerIncarnation(Peer, Guid.NewGuid()));

@@ -298,6 +298,19 @@ public sealed class ReplayedChangeSpecs : IDisposable
     }
 
     [Fact]
+    public void A_settled_increment_should_count_once_when_its_restored_origin_sends_it_out_of_order()
+    {
+        Move(new PositionUpdate.PeerIncarnation(Origin, Guid.NewGuid()));
+        _database.Commit(By("ours", 500, One));
+        _database.Commit(By("ours", 600, One) with { Previous = 500 });
+        Settle();
+
+        _database.Commit(WithoutOrder(500, One) with { Via = Origin });
+
+        Assert.Equal("id=sum n=2", _database.Read("sum"));
+    }
+
+    [Fact]
     public void Old_receipts_should_go_with_the_log_where_nothing_is_settled()
     {
         const int Additions = Counter.MaxAdds + 2000;

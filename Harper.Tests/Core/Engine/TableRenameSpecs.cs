@@ -3,6 +3,8 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
@@ -51,6 +53,22 @@ public sealed class TableRenameSpecs : IDisposable
 
         Assert.NotNull(peer.Engine.Catalog.Find(C));
         Assert.Equal(TableFilter.AllBut([A, C]), peer.Engine.Positions.CoveredOf(_leader.Last.Origin));
+    }
+
+    [Fact]
+    public void A_renamed_table_should_be_found_when_a_repair_has_lost_its_declaration()
+    {
+        Change(schema => Declaring.Renamed(schema, "a", "c"));
+        Assert.True(TableRenames.WithLostDeclaration(_node.Engine.Catalog).IsNone);
+
+        var declarations = _node.Engine.Catalog.Hidden[HiddenTables.Schema].Id;
+        using (var batch = _node.Store.CreateBatch())
+        {
+            batch.DeleteRange(Family.Rows, StoreKeys.Table(declarations), StoreKeys.Table(declarations + 1));
+            _node.Store.Write(batch, sync: true);
+        }
+
+        Assert.Equal(TableFilter.Only([C]), TableRenames.WithLostDeclaration(_node.Reopen().Catalog));
     }
 
     [Fact]

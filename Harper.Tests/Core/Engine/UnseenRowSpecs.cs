@@ -52,6 +52,23 @@ public sealed class UnseenRowSpecs : IDisposable
     }
 
     [Fact]
+    public void Writes_that_count_for_a_re_created_table_should_survive_a_trimmed_log()
+    {
+        using var site = new TestDatabase(withTable: false, self: new NodeName("site")) { Now = _node.Now + 1000 };
+        var (peer, table) = (new NodeName("peer"), Declaring.Table("dogs") with { Placement = TablePlacement.Ordinary });
+        DeclareFor(site, schema => schema.With(table), _node.Engine.Positions);
+        site.Write(Declaring.Put("dogs", "own"));
+        DeclareFor(site, schema => schema.DropTable("dogs"), _node.Engine.Positions);
+        site.Receive(peer, site.Now, 0, Records.Put("late"));
+        site.Commit(new CommitRequest.TrimLog(site.Engine.Positions.Head));
+
+        DeclareFor(site, schema => schema.With(table), _node.Engine.Positions);
+
+        Assert.NotNull(site.Read("own"));
+        Assert.False(site.Engine.Positions.CoveredOf(peer).Allows(TestDatabase.Dogs));
+    }
+
+    [Fact]
     public void A_drop_during_a_full_copy_should_keep_the_rows_that_the_copy_has_not_reached()
     {
         _node.CreateTable(TestDatabase.Dogs);

@@ -1,4 +1,5 @@
 using Harper.Core.Agreement;
+using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -51,6 +52,16 @@ internal static class EarlyRows
         var gaps = group.Positions.Floor.Concat(group.Positions.Seen);
         if (table.Definition.IsAgreed || !gaps.Any(origin => origin.Value >= truncatedAt && !AgreedOrigin.Is(origin.Key))) return [];
         return table.Rules.HasEveryKey ? ChangesSince(group, table, truncatedAt) : null;
+    }
+
+    /// <summary>The same after a drop, which has saved those changes with the rows that it had not seen.</summary>
+    public static List<CopiedChange>? SavedAtDrop(CommitGroup group, TableName name, TableDeclaration successor)
+    {
+        if (successor is not { Placement: { IsByCluster: false, Residency: null }, Life.Renames: null }) return null;
+        if (!group.State.Dropped.TryGetValue(name, out var dropped)) return null;
+        var saved = group.State.Tables.GetValueOrDefault(DisplacedTables.NameOfDropped(name, dropped.Definition.DroppedUpTo));
+        var changes = saved is null ? null : Unlogged(group, saved, successor.Life.Began);
+        return changes?.ConvertAll(each => each with { Change = each.Change with { Table = name } });
     }
 
     /// <summary>Refuses a write whose rows could reach a peer before a declaration that cannot adopt them.</summary>

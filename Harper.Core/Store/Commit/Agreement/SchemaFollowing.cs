@@ -178,7 +178,7 @@ internal static class SchemaFollowing
     {
         var (state, life, spec) = (group.State, declared.Life, DeclaredTables.SpecOf(declared));
         var earlier = state.Tables.GetValueOrDefault(name)?.Definition;
-        List<CopiedChange>? early = null;
+        var early = earlier is null ? EarlyRows.SavedAtDrop(group, name, declared) : null;
         if (earlier is { Declaration: null })
         {
             var isAdopted = EarlyRows.TryAdopt(group, state.Tables[name], declared);

@@ -63,6 +63,15 @@ internal static class TableRenames
         table.RenamedAt > 0 && table.RenamedAt > AgreedOrigin.LatestIn(copy.Vector);
 
     /// <summary>
+    /// The renamed tables whose declarations a repair has lost. Nothing tells a peer that lacks the rename of it, so their rows would go into the
+    /// tables that have these names there.
+    /// </summary>
+    public static TableFilter WithLostDeclaration(DatabaseCatalog catalog) => TableFilter.Only(
+        from table in catalog.Tables.Values
+        where table.RenamedAt > (catalog.Schema.Table(table.Name.Value)?.Life.RenamedAt ?? 0)
+        select table.Name);
+
+    /// <summary>
     /// A copy walks the tables by name, so it may miss one that is renamed meanwhile. That is harmless only if this node already has all that the copy
     /// would bring of it.
     /// </summary>

@@ -55,7 +55,7 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
     {
         var chunk = request as CommitRequest.CopyChunk;
         var copy = chunk?.Cursor ?? ((CommitRequest.CopyComplete)request).Cursor;
-        if (SetBack.SweptBy(group.Positions, copy) is not { IsEmpty: false } vector) return null;
+        if (SetBack.SweptBy(group.Positions, copy, group.State.Self) is not { IsEmpty: false } vector) return null;
         var sweep = new CopySweep(group, copy, vector);
         using var rows = group.State.Store.Cursor(Family.Rows);
         if (chunk is null) sweep.Finish(rows);

@@ -25,6 +25,13 @@ internal static class CoverResolution
         return positions with { Covers = PositionResolution.Restricted(positions.Covers, origin, now), Parts = parts.Without(origin, now.Allows) };
     }
 
+    /// <summary>Records that a table lacks changes of these origins, although the vector has passed them. The sessions then copy the table.</summary>
+    public static ReplicationPositions Without(ReplicationPositions positions, TableName table, List<NodeName> origins) => positions with
+    {
+        Covers = origins.Aggregate(positions.Covers, (covers, origin) => PositionResolution.Less(covers, origin, TableFilter.AllBut([table]))),
+        Parts = origins.Aggregate(positions.Parts, (parts, origin) => parts.Without(origin, name => name == table)),
+    };
+
     /// <summary>
     /// Applies the end of a copy to the positions of one origin. The copied tables are complete up to the source's vector, and count as complete here unless
     /// this node is further on. A table of which the source lacks changes is complete as far as the source has it. A copy of all tables moves the origin to the

@@ -151,8 +151,11 @@ internal static class RepeatedChanges
         // The vector passes a record that waits for its blobs, but the cursor does not.
         var wasHere = stamp.Version <= settled.Through && !(request.HasBlobs && isBeyondCursor) && VectorVouches(group, request, table);
 
+        // A core node logs its own change out of order only when it gets that change back from a peer. It is then a relay like any other.
+        var isReturned = !request.FromOriginal && MayHaveGaps(request) && group.Positions.FilterOfEdge(stamp.Origin) is null;
+
         // What the origin itself sends from below its cursor is new: its clock was set back, or its commit took long.
-        if (request.Via == stamp.Origin) return wasHere && isBeyondCursor;
+        if (request.Via == stamp.Origin && !isReturned) return wasHere && isBeyondCursor;
         return wasHere || (stamp.Version <= settled.Aged && MayHaveGaps(request) && !MayBeLate(group, request) && IsCovered(group.Positions, stamp, table));
     }
 

@@ -38,7 +38,8 @@ internal static class RowHealing
         if (change.Kind == ChangeKind.Delete)
         {
             // A delete that this node had taken would be the base of the row, so the change with this stamp was none.
-            return !current.Alive || !(current.Has(stamp) || (expires && current.Latest > stamp && HasTaken(group, row, stamp)));
+            var wouldBeBase = expires && current.Latest > stamp && HasTaken(group, row, stamp) && !MayRecoverLostWrites(group.Positions);
+            return !current.Alive || !(current.Has(stamp) || wouldBeBase);
         }
 
         if (change.Kind == ChangeKind.Put && !current.Alive && stamp <= current.Base)
@@ -117,6 +118,10 @@ internal static class RowHealing
 
         return isCovered;
     }
+
+    /// <summary>Whether the running copy follows a rollback, here or at its source. It may then bring writes that the vector has passed over.</summary>
+    private static bool MayRecoverLostWrites(ReplicationPositions positions) =>
+        positions.Copy is { } copy && PeerMarks.HasNewIncarnation(positions, copy.Source, copy.SourceIncarnation);
 
     private static bool HasTaken(CommitGroup group, PendingRow row, Stamp stamp, long? quarantined = null) =>
         group.Positions.Through.GetValueOrDefault(stamp.Origin) >= stamp.Version

@@ -55,10 +55,8 @@ internal static class RoutingResolution
     {
         var (positions, others) = (group.Positions, Membership.TableFilter.AllBut([table.Name]));
         var origins = positions.Through.Keys.Where(origin => origin != group.State.Self).ToList();
-        group.Positions = positions with
+        group.Positions = CoverResolution.Without(positions, table.Name, origins) with
         {
-            Covers = origins.Aggregate(positions.Covers, (covers, origin) => PositionResolution.Less(covers, origin, others)),
-            Parts = origins.Aggregate(positions.Parts, (parts, origin) => parts.Without(origin, name => name == table.Name)),
             Taken = positions.PeerIncarnations.Keys.Aggregate(positions.Taken, (taken, peer) => PositionResolution.Less(taken, peer, others)),
         };
     }

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
+using Harper.Core.Commit;
 using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
@@ -43,6 +45,9 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     /// <summary>The last table of which the copy has sent a row, perhaps before it was interrupted.</summary>
     private TableName? _tableWithRows = work.Copy?.Start.Table;
 
+    /// <summary>How far this node had purged when the copy began; null: the receiver deletes nothing because of this copy.</summary>
+    private double? _purgedTo;
+
     public override bool SendsContentsFirst => true;
 
     public override bool StatesPositionsInData => false;
@@ -58,6 +63,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var rows = _database.Engine.Statistics.Rows.Where(table => LocalTables.MayPass(catalog, table.Key, copied)).Sum(table => table.Value);
         // The tombstones of node records are never purged.
         var purges = Source.Peer is { } peer && !_database.Name.IsSystem ? PurgeState.Of(positions, catalog, Source.Self, peer) : null;
+        _purgedTo = purges is null || plan.Only is not null ? null : positions.SettledTo;
         return new CopySource(plan.Vector, positions.Floor, positions.Incarnation, rows)
         {
             Only = plan.Only,
@@ -116,10 +122,12 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan)
     {
         var (tables, settings) = (RoutedShare.Copied(plan.Filter, view.Catalog, plan.Pages?.Tables.Union(plan.Pages.Local)), Source.Settings);
+        if (plan.Lacks != MissingCause.None) tables = tables.Without(TableRenames.WithLostDeclaration(view.Catalog));
         ICopiedRows form = plan.Pages is null ? new RowsForOurs(view) : new RowsWithSums(new RowsForOurs(view), plan.Pages, Work.Plan.Rows);
         var chunk = CopyWalk.Next(
             view, place, tables, _filtered?.Over(form, view) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since, plan.Pages);
         chunk = _filtered?.Bounded(chunk, place) ?? chunk;
+        ThrowIfPurged();
         if (_changes.CarriesEmptyTables)
         {
             AnnounceDropped(view.Catalog, tables);
@@ -196,6 +204,17 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var schema = new ControlFrame.DbSchema(tables, _database.Name);
         _changes.Flush(Output.Messages);
         Output.Add(Source.Supplied?.Announced(schema, catalog) ?? schema);
+    }
+
+    /// <summary>
+    /// A rolled-back peer lacks deletes that it has acknowledged, and the copy no longer brings their tombstones. The start of the resumed copy reports
+    /// the purge (rule 22). The peer acknowledges nothing while it copies, so this cannot repeat for long.
+    /// </summary>
+    private void ThrowIfPurged()
+    {
+        var positions = _database.Engine.Positions;
+        if (positions.SettledTo > _purgedTo && PurgeState.HasAcknowledged(positions, Source.Peer!.Value))
+            throw new StreamOutdatedException("tombstones were purged during the copy");
     }
 
     private void AnnounceDropped(DatabaseCatalog catalog, TableFilter tables)
