@@ -754,6 +754,8 @@ public sealed class RegressionSeedSpecs
         + "ClockJumps,Corruption,DiskRollback,NodeLoss,Swarm")]
     // A repair after a power loss removed a new write whose version was below a lost one.
     [InlineData("548797090:Eventual,Snapshots,AsyncDurability,Purge,Partitions,Crashes,ClockJumps,FullDisk,Corruption,DiskRollback,Sql,ActiveActive,Swarm")]
+    // A repaired edge took its own increment for a folded one, because of its hub's purge.
+    [InlineData("827818415:Ddl,Edges,SmallThresholds,Purge,FilterChanges,Partitions,Crashes,ReadErrors,Corruption,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -59,7 +59,7 @@ internal static class RowHealing
         var stamp = copied.Stamp;
         if (IsBelowWatermarks(row, copied)) return true;
         if (copied.Change.Kind != ChangeKind.Patch || own is not { Alive: true } || own.Base != row.Current?.Base) return false;
-        if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
+        if (stamp.Version > Math.Min(group.Positions.SettledTo, group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through)) return false;
         if (group.State.TakenSums.Contains((row.Table.Id, row.Key)) || CounterRuns.AreIn(copied.Change.Value)) return false;
         if (Edges.LateWrites.WatermarksDecide(group, row, stamp)) return false;
 
