@@ -756,6 +756,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("548797090:Eventual,Snapshots,AsyncDurability,Purge,Partitions,Crashes,ClockJumps,FullDisk,Corruption,DiskRollback,Sql,ActiveActive,Swarm")]
     // A repaired edge took its own increment for a folded one, because of its hub's purge.
     [InlineData("827818415:Ddl,Edges,SmallThresholds,Purge,FilterChanges,Partitions,Crashes,ReadErrors,Corruption,Swarm")]
+    // A restored hub did not inherit the purge of its own rows from a resumed copy, and an edge brought one back.
+    [InlineData("209200509:Edges,Snapshots,SmallThresholds,Trim,Purge,Join,Restore,Crashes,ClockJumps,FullDisk,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

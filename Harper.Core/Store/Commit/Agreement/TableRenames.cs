@@ -100,8 +100,7 @@ internal static class TableRenames
             var covered = group.Positions.CoveredOf(origin);
             var hasRows = isStored || through < life.SwappedAt;
             if (hasRows && renames.All(rename => covered.Allows(new TableName(rename.From)))) continue;
-            var positions = CoverResolution.Whole(group, group.Positions, origin, covered.Without(TableFilter.Only([name])), from: 0);
-            group.Positions = positions with { Parts = positions.Parts.Without(origin, table => table == name) };
+            group.Positions = CoverResolution.Without(group.Positions, name, [origin]);
             isIncomplete = true;
         }
 

@@ -386,8 +386,9 @@ internal static class CopyResolution
         var positions = group.Positions with { Copy = null, HasHistory = true, ForkedAt = PeerMarks.ForksAfter(before, cursor) };
         foreach (var (origin, version) in cursor.Vector) positions = Raise(group, Covering(group, positions, cursor, origin, version), origin, version);
 
-        // Lost writes that are still to come back must not count as purged.
-        positions = PurgeState.Inherit(positions, isBehind ? cursor with { Vector = cursor.Vector.Remove(self) } : cursor);
+        // Lost writes that are still to come back must not count as purged. A copy that ends at the newest claim has had them all.
+        var mayLackOwn = isBehind && cursor.Vector.GetValueOrDefault(self) != before.Floor.GetValueOrDefault(self);
+        positions = PurgeState.Inherit(positions, mayLackOwn ? cursor with { Vector = cursor.Vector.Remove(self) } : cursor);
 
         // An original states the position of its own log, and nothing about other origins.
         var isOriginal = cursor.SourceIncarnation == Incarnations.OfOriginal;

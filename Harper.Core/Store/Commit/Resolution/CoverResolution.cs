@@ -28,7 +28,8 @@ internal static class CoverResolution
     /// <summary>Records that a table lacks changes of these origins, although the vector has passed them. The sessions then copy the table.</summary>
     public static ReplicationPositions Without(ReplicationPositions positions, TableName table, List<NodeName> origins) => positions with
     {
-        Covers = origins.Aggregate(positions.Covers, (covers, origin) => PositionResolution.Less(covers, origin, TableFilter.AllBut([table]))),
+        Covers = origins.Aggregate(positions.Covers, (covers, origin) =>
+            PositionResolution.Restricted(covers, origin, positions.CoveredOf(origin).Without(TableFilter.Only([table])).Bounded)),
         Parts = origins.Aggregate(positions.Parts, (parts, origin) => parts.Without(origin, name => name == table)),
     };
 
