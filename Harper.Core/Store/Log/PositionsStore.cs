@@ -33,6 +33,7 @@ internal static class PositionsStore
         if ((before?.SettledTo ?? 0) != after.SettledTo || (before?.WatermarksAfter ?? 0) != after.WatermarksAfter)
             Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo).Double(after.WatermarksAfter));
         if ((before?.TrimmedTo ?? 0) != after.TrimmedTo) Put(batch, MetaKind.TrimmedTo, key, value, to => to.Double(after.TrimmedTo));
+        if ((before?.RecoveredAt ?? 0) != after.RecoveredAt) Put(batch, MetaKind.RecoveredAt, key, value, to => to.Double(after.RecoveredAt));
         if (before?.DecodingFloor != after.DecodingFloor)
             Put(batch, MetaKind.DecodingFloor, key, value, to => to.Double(after.DecodingFloor?.Position ?? 0).Double(after.DecodingFloor?.Version ?? 0));
         if (before?.Run != after.Run) Put(batch, MetaKind.Run, key, value, to => to.Bytes(after.Run is { } run ? ReplicaRun.Write(run) : []));
@@ -96,6 +97,7 @@ internal static class PositionsStore
             MetaKind.Since => positions with { Since = parser.Double() is > 0 and var since ? since : null },
             MetaKind.SettledTo => ReadSettledTo(positions, ref parser),
             MetaKind.TrimmedTo => positions with { TrimmedTo = parser.Double() },
+            MetaKind.RecoveredAt => positions with { RecoveredAt = parser.Double() },
             MetaKind.DecodingFloor => positions with { DecodingFloor = new(parser.Double(), parser.Double()) },
             MetaKind.Settled => positions with { Settled = positions.Settled.SetItem(origins.Name(origin), new(parser.Double(), parser.Double(), parser.Double())) },
             MetaKind.Through => positions with { Through = positions.Through.SetItem(origins.Name(origin), parser.Double()) },

@@ -266,6 +266,12 @@ public sealed record ReplicationPositions
     /// </summary>
     internal ImmutableDictionary<NodeName, double> ForkedAt { get; init; } = [];
 
+    /// <summary>
+    /// The log position at which a copy last ended a restore or repair. Peers get the state at that point by a copy. An earlier out-of-order entry may
+    /// be for a row that the recovery has removed, so it is not sent (rule 22).
+    /// </summary>
+    internal double RecoveredAt { get; init; }
+
     /// <summary>Null if the database has never had a publication.</summary>
     internal TransactionLog.DecodingFloor? DecodingFloor { get; init; }
 

@@ -361,6 +361,16 @@ public sealed class SendingSpecs
     }
 
     [Fact]
+    public void Rule_22_a_stream_should_skip_the_out_of_order_entries_from_before_a_recovery()
+    {
+        var recovered = Here with { Confirmed = Vector((Peer, Now - 50)), RecoveredAt = Now - 10 };
+
+        var plan = Of<SendingEffect.Stream>(Ask(Start(recovered, OursNamed(Peer)), recovered, new SubscriptionEntry(Self, Now))).Plan;
+
+        Assert.Equal((Now - 10, Now - 10), (plan.Passed, plan.RowsAfter));
+    }
+
+    [Fact]
     public void A_database_that_is_not_here_should_be_answered_politely_and_kept_silent()
     {
         var step = Ask(Start(null, OriginalNamed(Peer)), null, new SubscriptionEntry(Self, 0));

@@ -48,6 +48,7 @@ internal enum MetaKind : byte
     EarlierRuns,
     SeenRuns,
     ForkedAt,
+    RecoveredAt,
     Survey = 60,
     Disguised = 70,
     FormerValues,
