@@ -191,11 +191,17 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
         if (mark.IsTable)
             return database.Engine.Catalog is var catalog
                 && catalog.Tables.Keys.Concat(catalog.Dropped.Keys).Any(table => SessionMark.KeyOf(database.Name, table) == mark.Key);
-        foreach (var (origin, version) in database.Engine.Positions.VisibleVector)
-            if (version >= mark.Version && SessionMark.KeyOf(database.Name, origin) == mark.Key) return true;
+        var (positions, self) = (database.Engine.Positions, members.Settings.Self);
+        if (SessionMark.KeyOf(database.Name, self) == mark.Key)
+        {
+            // A node without peers has nobody from whom its own changes could come back.
+            if (members.Of(database.Name) is []) return true;
+            if (PeerMarks.AwaitsOwnWrite(positions, self, mark.Version)) return false;
+        }
 
-        // A node without peers has nobody from whom its own changes could come back.
-        return SessionMark.KeyOf(database.Name, members.Settings.Self) == mark.Key && members.Of(database.Name) is [];
+        foreach (var (origin, version) in positions.VisibleVector)
+            if (version >= mark.Version && SessionMark.KeyOf(database.Name, origin) == mark.Key) return true;
+        return false;
     }
 
     private bool IsVoid(in SessionMark mark)

@@ -54,6 +54,16 @@ public static class PeerMarks
     internal static bool IsOfLostLog(ReplicationPositions positions, NodeName self, double position) => position > positions.Head
         || (positions.Skipped is var (after, before) && position > after && position < before && position > positions.Floor.GetValueOrDefault(self));
 
+    /// <summary>
+    /// Whether a write of this node is missing here although a newer one has taken the vector past it, and a peer may still return it. The log never had a
+    /// version within a restart gap, and a peer that has confirmed the end of the gap has made its claim.
+    /// </summary>
+    internal static bool AwaitsOwnWrite(ReplicationPositions positions, NodeName self, double version)
+    {
+        if (version > (positions.SetBackAt ?? 0) && version <= positions.Floor.GetValueOrDefault(self) && MissesOwn(positions, self)) return true;
+        return positions.RestartGaps.EndOfGapWith(version) is { } end && positions.Confirmed.Values.Any(confirmed => confirmed < end);
+    }
+
     /// <summary>The peer has changes of this node that were lost here, and this node has not copied from the peer since.</summary>
     public static bool HasLostOf(ReplicationPositions positions, NodeName peer) =>
         positions.PeerIncarnations.TryGetValue(peer, out var incarnation) && incarnation == Incarnations.Void;

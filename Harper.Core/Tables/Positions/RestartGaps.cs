@@ -17,6 +17,17 @@ internal sealed record RestartGaps(ImmutableArray<(double After, double Before)>
     /// <summary>Whether a version lies in a gap whose end has been trimmed from the log.</summary>
     public bool ContainsTrimmed(double version, double floor) => Ranges.Any(gap => gap.After < version && version < gap.Before && gap.Before <= floor);
 
+    /// <summary>Null: the version lies in no gap.</summary>
+    public double? EndOfGapWith(double version)
+    {
+        foreach (var (after, before) in Ranges)
+        {
+            if (after < version && version < before) return before;
+        }
+
+        return null;
+    }
+
     /// <summary>Removes the versions that are known to be lost, so that they start no second recovery.</summary>
     public RestartGaps Above(double version) => new([.. Ranges.Select(gap => (Math.Max(gap.After, version), gap.Before))]);
 
