@@ -316,6 +316,42 @@ public sealed class EdgeRecoverySpecs
         Assert.Equal((expected, writesAgain ? 0 : 1), (TextOf(hub, 1), hub.Counts.QuarantinedTransactions));
     }
 
+    [Theory]
+    [InlineData(true, Now - 30, "")]
+    [InlineData(true, Now - 5, "store=1")]
+    [InlineData(false, Now - 30, "store=1")]
+    public void An_edge_should_take_a_row_from_before_its_purge_only_from_a_hub_that_has_recovered(bool isRestored, double version, string expected)
+    {
+        var (edge, put) = (Open(Edge), Put(1, store: 1));
+        edge.Commit([new CommitRequest.CopyComplete(CopyFrom(Hub), null)], Now);
+        Take(edge, Hub, new(Now - 30, Hub), put);
+        Take(edge, Hub, new(Now - 20, Hub), put with { Kind = ChangeKind.Delete, Value = EncodedRecord.Empty });
+        edge.Commit([new CommitRequest.Settle(Now - 10)], Now);
+
+        var purges = new PurgeState([], TableFilter.All, TableFilter.All) { IsStale = isRestored };
+        var copy = CopyFrom(Hub) with { Purges = purges, SourceLacks = isRestored ? MissingCause.Restore : MissingCause.None };
+        edge.Commit([new CommitRequest.CopyChunk([], copy) { IsStart = true }], Now);
+        Bring(edge, Hub, null, new CopiedChange(put, new(version, Hub)));
+
+        Assert.Equal((expected, expected == ""), (TextOf(edge, 1), edge.Positions.Hubs.GetValueOrDefault(Hub).NeedsCopy));
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_hub_should_not_relay_an_out_of_order_entry_from_before_its_recovery(bool hasRecovered, int expected)
+    {
+        var hub = Open(Hub);
+        Bring(hub, Edge, null, new CopiedChange(Put(1, store: 1), new(Now - 30, Edge)));
+        var plan = new SendPlan(0, Vector((Edge, Now - 20)), ByVersion: true, OnlyStarts: false, [], Ends: [], TableFilter.All);
+        plan = plan with { Passed = hub.Positions.Head, RowsAfter = hub.Positions.Head, RecoveredAt = hasRecovered ? hub.Positions.Head : 0 };
+        var selection = new LogSelection(plan, Hub) { IsEdge = origin => origin == Edge, Through = Vector((Edge, Now - 10)) };
+
+        var sent = selection.Select(hub.ReadLog(0, int.MaxValue), hub.Catalog, [], drained: true).Send;
+
+        Assert.Equal(expected, sent.Length);
+    }
+
     [Fact]
     public void An_edge_should_add_an_increment_that_it_has_settled_without()
     {

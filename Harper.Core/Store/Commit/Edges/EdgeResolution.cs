@@ -135,7 +135,7 @@ internal static class EdgeResolution
             if (ofRow.RemoveAll(CounterWatermarks.IsWatermark) == end - first) continue;
             var taken = Taken(group, filter, request.Via, ofRow, request.Lent, isRow: true);
             if (filter.Edge != group.State.Self) PurgedEdgeRows.LeaveOut(group, request, taken);
-            else if (DefersWholeRow(group, request, taken)) continue;
+            else if (PurgedEdgeRows.WaitsForHub(group, request.Via, taken) || DefersWholeRow(group, request, taken)) continue;
             var summed = filter.Edge == group.State.Self && taken.Count > 0 && IsOfSpreadTable(group, change) ? CopiedSums.United(group, taken) : null;
             LateWrites.QuarantineReplaced(group, filter, taken);
             var late = LateWrites.IncrementsAmong(group, filter, taken);

@@ -1,15 +1,38 @@
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Edges;
 
-/// <summary>Removes what a copy from an edge brings of a row that this hub has deleted and purged, or may have (rules 22, 50).</summary>
+/// <summary>Keeps a copy between an edge and its hub from bringing back a row that the receiver has deleted and purged, or may have (rules 22, 50).</summary>
 internal static class PurgedEdgeRows
 {
     private const string DeletedOrWithheld = "a restored edge had this row, which was either deleted or not sent under its former filter";
 
+    /// <summary>
+    /// Whether an edge skips a row that a restored or repaired hub has from before the edge's purges. Such a row was probably deleted, but the edge may
+    /// also never have received it. So the edge asks for another copy, until the hub has recovered.
+    /// </summary>
+    /// <param name="changes">The changes of one row.</param>
+    public static bool WaitsForHub(CommitGroup group, NodeName hub, List<CopiedChange> changes)
+    {
+        var positions = group.Positions;
+        if (changes is not [{ Change: var first }, ..] || positions.Copy?.Source != hub) return false;
+        if (positions.Copy is not { Purges.IsStale: true, SourceLacks: >= MissingCause.Restore }) return false;
+
+        // An edge that lacks rows itself, or has another filter now, cannot tell what was deleted.
+        if (positions.Missing?.Cause > MissingCause.Behind || !positions.Taken.GetValueOrDefault(hub, TableFilter.All).Allows(first.Table)) return false;
+        if (!changes.TrueForAll(IsPurged) || group.Find(group.State.FindRows(first.Table)!, first.Key).Current is not null) return false;
+        group.Positions = HubFollowing.SetNeedsCopy(positions, hub, true);
+        return true;
+
+        bool IsPurged(CopiedChange copied) =>
+            copied.Stamp.Version > positions.LostUpTo && copied.Stamp.Version <= positions.Settled.GetValueOrDefault(copied.Stamp.Origin).Through;
+    }
+
+    /// <summary>Removes from an edge's copy what this hub has purged.</summary>
     /// <param name="changes">The changes of one row.</param>
     public static void LeaveOut(CommitGroup group, CommitRequest.FilteredRows request, List<CopiedChange> changes)
     {
