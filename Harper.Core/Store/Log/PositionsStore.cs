@@ -34,6 +34,8 @@ internal static class PositionsStore
             Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo).Double(after.WatermarksAfter));
         if ((before?.TrimmedTo ?? 0) != after.TrimmedTo) Put(batch, MetaKind.TrimmedTo, key, value, to => to.Double(after.TrimmedTo));
         if ((before?.RecoveredAt ?? 0) != after.RecoveredAt) Put(batch, MetaKind.RecoveredAt, key, value, to => to.Double(after.RecoveredAt));
+        if ((before?.UnreportedPurgesUpTo ?? 0) != after.UnreportedPurgesUpTo)
+            Put(batch, MetaKind.UnreportedPurges, key, value, to => to.Double(after.UnreportedPurgesUpTo));
         if (before?.DecodingFloor != after.DecodingFloor)
             Put(batch, MetaKind.DecodingFloor, key, value, to => to.Double(after.DecodingFloor?.Position ?? 0).Double(after.DecodingFloor?.Version ?? 0));
         if (before?.Run != after.Run) Put(batch, MetaKind.Run, key, value, to => to.Bytes(after.Run is { } run ? ReplicaRun.Write(run) : []));
@@ -97,6 +99,7 @@ internal static class PositionsStore
             MetaKind.Since => positions with { Since = parser.Double() is > 0 and var since ? since : null },
             MetaKind.SettledTo => ReadSettledTo(positions, ref parser),
             MetaKind.TrimmedTo => positions with { TrimmedTo = parser.Double() },
+            MetaKind.UnreportedPurges => positions with { UnreportedPurgesUpTo = parser.Double() },
             MetaKind.RecoveredAt => positions with { RecoveredAt = parser.Double() },
             MetaKind.DecodingFloor => positions with { DecodingFloor = new(parser.Double(), parser.Double()) },
             MetaKind.Settled => positions with { Settled = positions.Settled.SetItem(origins.Name(origin), new(parser.Double(), parser.Double(), parser.Double())) },

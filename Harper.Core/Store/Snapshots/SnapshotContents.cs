@@ -53,7 +53,7 @@ internal static class SnapshotContents
         >= MetaKind.HasHistory and <= MetaKind.Settled => MetaScope.Node,
         MetaKind.MissingRows or MetaKind.MayHaveLostRows or MetaKind.DecodingFloor or MetaKind.SequenceRanges => MetaScope.Node,
         >= MetaKind.RowFilter and <= MetaKind.RestartGaps => MetaScope.Node,
-        (>= MetaKind.Seeded and <= MetaKind.RecoveredAt) or MetaKind.Disguised => MetaScope.Node,
+        (>= MetaKind.Seeded and <= MetaKind.UnreportedPurges) or MetaKind.Disguised => MetaScope.Node,
         _ => MetaScope.Unknown,
     };
 

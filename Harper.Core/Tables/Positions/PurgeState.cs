@@ -30,6 +30,12 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// <inheritdoc cref="ReplicationPositions.AcceptedLossUpTo"/>
     public double AcceptedLossUpTo { get; init; }
 
+    /// <inheritdoc cref="ReplicationPositions.UnreportedPurgesUpTo"/>
+    public double UnreportedUpTo { get; init; }
+
+    /// <summary>The source has the tombstone of every newer row that was deleted.</summary>
+    public double LatestPossiblePurge => PurgedTo.Values.Append(UnreportedUpTo).Max();
+
     public double AnyLossUpTo => Math.Max(LostUpTo, AcceptedLossUpTo);
 
     public static PurgeState Of(ReplicationPositions positions, DatabaseCatalog catalog, NodeName self, NodeName peer)
@@ -45,6 +51,7 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
             Incarnations = positions.PeerIncarnations.Where(known => known.Key != peer && IsCurrent(positions, known)).ToImmutableDictionary(),
             LostUpTo = positions.DamagedUpTo,
             AcceptedLossUpTo = positions.AcceptedLossUpTo,
+            UnreportedUpTo = positions.UnreportedPurgesUpTo,
             IsAcknowledged = HasAcknowledged(positions, peer),
             IsStale = positions.SetBackAt is not null || PeerMarks.MissesOwn(positions, self),
         };
@@ -56,6 +63,8 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// </summary>
     public static ReplicationPositions Inherit(ReplicationPositions positions, CopyCursor copy)
     {
+        var unreported = copy.Purges?.UnreportedUpTo ?? copy.StartPosition;
+        if (unreported > positions.UnreportedPurgesUpTo) positions = positions with { UnreportedPurgesUpTo = unreported };
         if (copy is not { Purges: { } purges, Since: null, ShowsDeletes: true } || positions.FilterOfEdge(copy.Source) is not null) return positions;
 
         // On an edge, SettledTo also says that all hubs have its writes, which one hub's purge does not show.

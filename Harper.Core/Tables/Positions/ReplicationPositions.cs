@@ -272,6 +272,9 @@ public sealed record ReplicationPositions
     /// </summary>
     internal double RecoveredAt { get; init; }
 
+    /// <summary>Up to this version, rows came from a node that does not report its purges: an earlier release or Harper (rule 22).</summary>
+    internal double UnreportedPurgesUpTo { get; init; }
+
     /// <summary>Null if the database has never had a publication.</summary>
     internal TransactionLog.DecodingFloor? DecodingFloor { get; init; }
 

@@ -98,6 +98,14 @@ public static class SetBack
         return positions with { PeerIncarnations = positions.PeerIncarnations.SetItems(forgotten) };
     }
 
+    /// <summary>Records where a copy has ended a restore or repair, if the new incarnation makes all peers copy from this node.</summary>
+    /// <param name="before">The positions before the copy ended.</param>
+    internal static ReplicationPositions WithEndOfRecovery(ReplicationPositions positions, ReplicationPositions before, double head)
+    {
+        var hasRecovered = before.SetBackAt is not null && positions.SetBackAt is null && positions.Incarnation != before.Incarnation;
+        return hasRecovered ? positions with { RecoveredAt = head } : positions;
+    }
+
     /// <summary>After the copy that has healed a database, requires one from each peer that has lost writes which that copy lacked (rule 16).</summary>
     internal static ReplicationPositions AwaitingOwnWrites(ReplicationPositions positions, CopyCursor copy, NodeName self)
     {
@@ -227,7 +235,7 @@ public static class SetBack
 
             // After a repair, no log shows whether the source's vector has skipped writes of this node. A row that is newer than all purges was not deleted.
             var mayPassUnsent = origin == self && positions is { SetBackAt: not null, Missing.Cause: MissingCause.Repair };
-            if (mayPassUnsent && copy.Purges is { } purges) upTo = Math.Min(upTo, purges.PurgedTo.Values.DefaultIfEmpty().Max());
+            if (mayPassUnsent && copy.Purges is { } purges) upTo = Math.Min(upTo, purges.LatestPossiblePurge);
             if (upTo > 0) swept = swept.Add(origin, upTo);
         }
 

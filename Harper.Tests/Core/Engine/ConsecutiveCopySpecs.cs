@@ -297,6 +297,60 @@ public sealed class ConsecutiveCopySpecs : IDisposable
         Assert.Equal(recovering, Positions.Incarnation);
     }
 
+    [Fact]
+    public void A_node_should_not_count_a_lost_write_as_present_because_it_has_a_newer_one()
+    {
+        _database.Write(Records.Insert("before"));
+        var (kept, lost) = (Positions.Head, Positions.Head + 10);
+        Update(new PositionUpdate.Confirmed(Peer, kept));
+        _database.Reopen();
+        _database.Engine.Commit([new CommitRequest.Local([Records.Insert("after")], null)], lost + 10);
+        var newer = Positions.Head;
+        Assert.Equal((false, true, false), (Awaits(kept), Awaits(lost), Awaits(newer)));
+
+        _database.Commit(new CommitRequest.OwnWritesAhead(lost, Peer));
+        Assert.Equal((true, false), (Awaits(lost), Awaits(newer)));
+
+        Copy(CopyFrom(Peer, [new(_database.Name, lost)]), []);
+        Assert.False(Awaits(lost));
+
+        bool Awaits(double version) => PeerMarks.AwaitsOwnWrite(Positions, _database.Name, version);
+    }
+
+    [Fact]
+    public void A_node_should_stop_waiting_for_a_lost_write_that_no_peer_has()
+    {
+        _database.Write(Records.Insert("before"));
+        var lost = Positions.Head + 10;
+        Update(new PositionUpdate.Confirmed(Peer, Positions.Head));
+        _database.Reopen();
+        _database.Engine.Commit([new CommitRequest.Local([Records.Insert("after")], null)], lost + 10);
+
+        Update(new PositionUpdate.Confirmed(Peer, Positions.Head));
+
+        Assert.False(PeerMarks.AwaitsOwnWrite(Positions, _database.Name, lost));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_repaired_node_should_remove_its_own_row_if_the_source_may_have_missed_the_purge(bool joinedEarlierRelease)
+    {
+        _database.Write(Records.Insert("a"));
+        var written = Positions.Head;
+        using var source = new TestDatabase();
+        var joining = CopyFrom(Other, [new(_database.Name, written)]) with { StartPosition = written + 10 };
+        if (!joinedEarlierRelease) joining = joining with { Purges = new PurgeState([], TableFilter.All, TableFilter.All) };
+        source.Commit(new CommitRequest.CopyComplete(joining, null));
+        var purges = PurgeState.Of(source.Reopen().Positions, source.Engine.Catalog, Peer, _database.Name);
+        Update(new PositionUpdate.Restored());
+        Update(new PositionUpdate.RowsLost());
+
+        Copy(CopyFrom(Peer, [new(_database.Name, written)]) with { Purges = purges }, [new(Records.Put("b"), new(100, Peer))]);
+
+        Assert.Equal(joinedEarlierRelease, _database.Read("a") is null);
+    }
+
     public void Dispose() => _database.Dispose();
 
     private static CopyCursor CopyFrom(NodeName source, ImmutableDictionary<NodeName, double> vector) =>

@@ -367,7 +367,7 @@ public sealed class SendingSpecs
 
         var plan = Of<SendingEffect.Stream>(Ask(Start(recovered, OursNamed(Peer)), recovered, new SubscriptionEntry(Self, Now))).Plan;
 
-        Assert.Equal((Now - 10, Now - 10), (plan.Passed, plan.RowsAfter));
+        Assert.Equal(Now - 10, plan.RecoveredAt);
     }
 
     [Fact]

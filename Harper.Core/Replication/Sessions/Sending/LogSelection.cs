@@ -212,6 +212,7 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
     {
         var origin = Plan.AskedAs(entry.Stamp.Origin);
         var start = Plan.Starts.GetValueOrDefault(origin);
+        if (entry.Stamp.Version <= start && entry.Position <= Plan.RecoveredAt) return double.IsNaN(entry.Previous) && RelayedMessages.AreLacked(Plan, entry);
         var isCopiedForEdges = entry.Changes is [{ Note.Kind: Edges.RowNoteKind.CopiedForEdges }] && Plan is { ByVersion: true, Rows: null };
         if (isCopiedForEdges && (entry.Stamp.Version <= start || AgreedOrigin.Is(entry.Stamp.Origin))) return false;
         if (entry.Stamp.Version <= start && Plan is { ByVersion: true, Rows: null })

@@ -32,6 +32,9 @@ public sealed record SendPlan(
     /// </summary>
     internal double Passed { get; init; }
 
+    /// <inheritdoc cref="ReplicationPositions.RecoveredAt"/>
+    internal double RecoveredAt { get; init; }
+
     /// <summary>Original → the position in its log after which the peer lacks its messages, whatever the peer has confirmed.</summary>
     internal ImmutableDictionary<NodeName, double> MessagesAfter { get; init; } = [];
 

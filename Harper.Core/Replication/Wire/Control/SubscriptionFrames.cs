@@ -104,7 +104,8 @@ internal static class SubscriptionFrames
         if (frame.Source.Answers is { } answers) to.Member("answers", answers);
         if (frame.Source.Purges is not { } purges) return;
         to.Text("purges");
-        to.Map(7 + (purges.AcceptedLossUpTo > 0 ? 1 : 0) + (purges.Incarnations.IsEmpty ? 0 : 1));
+        to.Map(7 + (purges.AcceptedLossUpTo > 0 ? 1 : 0) + (purges.UnreportedUpTo > 0 ? 1 : 0) + (purges.Incarnations.IsEmpty ? 0 : 1));
+        if (purges.UnreportedUpTo > 0) to.Member("unreported", purges.UnreportedUpTo);
         to.Member("lost", purges.LostUpTo);
         if (purges.AcceptedLossUpTo > 0) to.Member("accepted", purges.AcceptedLossUpTo);
         to.Member("acknowledged", purges.IsAcknowledged);
@@ -273,6 +274,7 @@ internal static class SubscriptionFrames
                 case "acknowledged": purges = purges with { IsAcknowledged = reader.Boolean(member) }; break;
                 case "lost": purges = purges with { LostUpTo = reader.Number(member) }; break;
                 case "accepted": purges = purges with { AcceptedLossUpTo = reader.Number(member) }; break;
+                case "unreported": purges = purges with { UnreportedUpTo = reader.Number(member) }; break;
                 case "stale": purges = purges with { IsStale = reader.Boolean(member) }; break;
                 case "vector": purges = purges with { PurgedTo = Vector(ref reader, member) }; break;
                 case "complete": purges = purges with { Complete = Filter(ref reader, member) }; break;

@@ -413,8 +413,7 @@ internal static class CopyResolution
         group.Positions = SetBack.AfterPartialRecovery(group.Positions, before, cursor, self);
         group.Positions = SetBack.AfterCopyFromEdge(group.Positions, before, cursor, self);
         group.Positions = SetBack.WithIncarnationsOfSource(group.Positions, before, cursor);
-        var hasRecovered = before.SetBackAt is not null && group.Positions.SetBackAt is null && group.Positions.Incarnation != before.Incarnation;
-        if (hasRecovered) group.Positions = group.Positions with { RecoveredAt = group.Head };
+        group.Positions = SetBack.WithEndOfRecovery(group.Positions, before, group.Head);
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         Edges.HubFollowing.OnCopyEnd(group, request);
         return new CommitResult.Applied(true);

@@ -49,6 +49,7 @@ internal enum MetaKind : byte
     SeenRuns,
     ForkedAt,
     RecoveredAt,
+    UnreportedPurges,
     Survey = 60,
     Disguised = 70,
     FormerValues,

@@ -79,7 +79,7 @@ internal sealed class SendingToOurs : SendingDialect
         ownStart = Math.Max(ownStart, positions.SettledTo);
         if (context.Rows?.Edge == self) plan = plan with { OnlyOrigin = self, OwnStart = ownStart, OwnAtPeer = ownAtPeer };
         else if (context.Rows is not null) confirmed = positions.Confirmed.GetValueOrDefault(peer);
-        else (plan, confirmed) = (plan with { Passed = Math.Max(plan.Passed, positions.RecoveredAt) }, Math.Max(confirmed, positions.RecoveredAt));
+        else plan = plan with { RecoveredAt = positions.RecoveredAt };
 
         // A peer that follows this log by position misses what was trimmed, and what lies before a copy that it confirms (rule 49).
         if (plan.ByPosition(positions) is { IsNone: false } followed && (added is not null || resume is not null || HasMissed(plan, positions, peer)))
