@@ -99,7 +99,7 @@ internal sealed class WriteDependencies : IDisposable
     /// </summary>
     public void RefuseNewIntents()
     {
-        if (!CanRestart || _context.Pending.Intents is not null || !Locks.Lookups.Exists(lookup => lookup.IsOfLockedValue)) return;
+        if (!CanRestart || !Locks.Lookups.Exists(lookup => lookup.IsOfLockedValue)) return;
         if (_host.Session.Access.Databases.Find(Locks.Database) is not { Engine.Catalog.Schema.IntentTables.IsEmpty: false }) return;
         using var session = OpenLatest();
         var now = new SessionRows(Locks.Database, _context, session, sequences: null) { AwaitsIntents = true };
