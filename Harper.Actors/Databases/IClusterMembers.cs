@@ -15,6 +15,9 @@ public interface IClusterMembers
     /// <summary>The further members that do, which are heard through hubs.</summary>
     ImmutableArray<NodeName> FarOf(DatabaseName database) => [];
 
+    /// <summary>The members that have this node as a hub.</summary>
+    internal ImmutableArray<NodeName> Leaves => [];
+
     /// <summary>Whether a hub relays the changes of some member: of a far one, of another hub's edge, or of any node if this one is an edge.</summary>
     internal bool DependsOnHubs(DatabaseName database) => !FarOf(database).IsEmpty;
 

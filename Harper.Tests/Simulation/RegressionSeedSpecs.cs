@@ -758,6 +758,10 @@ public sealed class RegressionSeedSpecs
     [InlineData("827818415:Ddl,Edges,SmallThresholds,Purge,FilterChanges,Partitions,Crashes,ReadErrors,Corruption,Swarm")]
     // A restored hub did not inherit the purge of its own rows from a resumed copy, and an edge brought one back.
     [InlineData("209200509:Edges,Snapshots,SmallThresholds,Trim,Purge,Join,Restore,Crashes,ClockJumps,FullDisk,Swarm")]
+    // A large transaction did not wait for a unique value that another had just stored as an intent.
+    [InlineData("1061301913:ColdStart,Snapshots,SmallThresholds,Trim,FullDisk,Sql,RaftLogs,Swarm")]
+    // A hub and its leaf were rolled back together, and kept a row that the leaf had deleted.
+    [InlineData("1061302529:Eventual,Leaves,Snapshots,SmallThresholds,Purge,ReadErrors,DiskRollback,CounterRuns,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -87,6 +87,9 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
             .Where(record => record.Name != Settings.Self && Tree.IsFar(Settings, record.Name, record.Hubs) && record.IsUsable).Select(record => record.Name),
     ];
 
+    ImmutableArray<NodeName> IClusterMembers.Leaves =>
+        [.. Current.Records.All.Where(record => record.IsUsable && record.Hubs.Contains(Settings.Self)).Select(record => record.Name)];
+
     bool IClusterMembers.DependsOnHubs(DatabaseName database) => !FarOf(database).IsEmpty || EdgeHubsOf(database).Any();
 
     /// <summary>The neighbours that are hubs of this node as an edge, or of an edge with which this node does not replicate the database.</summary>

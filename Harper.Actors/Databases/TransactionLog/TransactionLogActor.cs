@@ -206,7 +206,7 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         }
 
         // Evicted rows become due while nothing is written, and a request that finds nothing to do writes nothing.
-        var request = new CommitRequest.Settle(upTo) { QuietTo = _mark.QuietTo(_markedAt) };
+        var request = new CommitRequest.Settle(upTo) { QuietTo = _mark.QuietTo(_markedAt), Leaves = _services.Members.Leaves };
         (_markedAt, _mark) = (_services.Clock.NowMs, _tail.Mark());
         if (upTo > 0) Settle(request);
     }

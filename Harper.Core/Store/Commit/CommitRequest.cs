@@ -289,6 +289,9 @@ public abstract record CommitRequest
     {
         /// <summary>Every change that any member made up to this time is here. Unlike <see cref="UpTo"/>, it moves while nothing is written (rule 10).</summary>
         internal double QuietTo { get; init; }
+
+        /// <summary>The leaves of this node, whose writes reach the other members through it.</summary>
+        internal ImmutableArray<NodeName> Leaves { get; init; } = [];
     }
 
     /// <summary>Takes rows that expired out of the count and the indexes, at most <paramref name="MaxRows"/> at a time (rule 10).</summary>

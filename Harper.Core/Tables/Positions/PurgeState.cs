@@ -157,7 +157,8 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
 
         // A recovered source has forgotten the acknowledgements, but a receiver that knew its former incarnation was a member.
         if (hasRecovered && (CopiedAndPurgedTo(source) > 0 || AheadOf(receiver).Any())) return true;
-        return !IsAcknowledged && PurgedTo.Keys.Any(origin => CopiedAndPurgedTo(origin) > receiver.Settled.GetValueOrDefault(origin).Through);
+        return (hasRecovered || !IsAcknowledged) && PurgedTo.Keys
+            .Any(origin => CopiedAndPurgedTo(origin) > receiver.Settled.GetValueOrDefault(origin).Through);
 
         double CopiedAndPurgedTo(NodeName origin)
         {

@@ -98,6 +98,16 @@ public static class SetBack
         return positions with { PeerIncarnations = positions.PeerIncarnations.SetItems(forgotten) };
     }
 
+    /// <summary>
+    /// Records that lost writes below newer ones came from a stale source. It may have lacked the deletes among them, which a later copy must apply.
+    /// </summary>
+    internal static ReplicationPositions AfterStaleSource(
+        ReplicationPositions positions, ReplicationPositions before, CopyCursor copy, NodeName self, double head)
+    {
+        if (copy.Purges is not { IsStale: true } || !PeerMarks.HasLostOf(before, copy.Source) || positions.CopiedAt.ContainsKey(self)) return positions;
+        return positions.Floor.ContainsKey(self) ? positions with { CopiedAt = positions.CopiedAt.Add(self, head) } : positions;
+    }
+
     /// <summary>Records where a copy has ended a restore or repair, if the new incarnation makes all peers copy from this node.</summary>
     /// <param name="before">The positions before the copy ended.</param>
     internal static ReplicationPositions WithEndOfRecovery(ReplicationPositions positions, ReplicationPositions before, double head)
@@ -240,6 +250,15 @@ public static class SetBack
         }
 
         return swept;
+    }
+
+    /// <summary>The origins whose deleted rows may have stayed here, because the source is stale. Inheriting its purges would hide that (rule 22).</summary>
+    internal static IEnumerable<NodeName> LeftUnswept(ReplicationPositions positions, CopyCursor copy, NodeName self)
+    {
+        if (copy.Purges is not { IsStale: true } purges) return [];
+        var swept = SweptBy(positions, copy, self);
+        return positions.Through.Keys.Where(origin =>
+            swept.GetValueOrDefault(origin) < Math.Min(positions.Through[origin], purges.PurgedTo.GetValueOrDefault(origin)));
     }
 
     /// <summary>

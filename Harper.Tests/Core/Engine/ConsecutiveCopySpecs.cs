@@ -351,6 +351,41 @@ public sealed class ConsecutiveCopySpecs : IDisposable
         Assert.Equal(joinedEarlierRelease, _database.Read("a") is null);
     }
 
+    [Fact]
+    public void A_node_should_apply_the_purges_of_a_stale_source_before_it_inherits_them()
+    {
+        _database.Write(Records.Insert("a"));
+        var lost = Positions.Head + 10;
+        _database.Reopen();
+        _database.Engine.Commit([new CommitRequest.Local([Records.Insert("after")], null)], lost + 10);
+        _database.Commit(new CommitRequest.OwnWritesAhead(lost, Peer));
+        var recovering = CopyFrom(Peer, [new(_database.Name, lost)]);
+        var purges = new PurgeState([new(_database.Name, lost)], TableFilter.All, TableFilter.All);
+        CopiedChange[] rows = [new(Records.Put("b"), new(100, Peer))];
+        Copy(recovering with { Purges = purges with { PurgedTo = [], IsStale = true } }, rows);
+
+        Copy(CopyFrom(Peer, recovering.Vector) with { Purges = purges with { IsStale = true } }, rows);
+        Assert.Empty(Positions.Settled);
+
+        Copy(CopyFrom(Peer, recovering.Vector) with { Purges = purges }, rows);
+        Assert.Null(_database.Read("a"));
+        Assert.NotNull(_database.Read("after"));
+    }
+
+    [Fact]
+    public void A_hub_should_log_a_transaction_of_its_own_only_while_a_leaf_has_unsettled_writes()
+    {
+        _database.Commit(TestDatabase.Remote(Peer, 100, 0, Records.Put("a")));
+        Settle();
+        _database.Commit(TestDatabase.Remote(Other, 200, 0, Records.Put("b")));
+        Settle();
+        Settle();
+
+        Assert.Equal([Peer, Other, _database.Name], _database.Log().Select(entry => entry.Stamp.Origin));
+
+        void Settle() => _database.Commit(new CommitRequest.Settle(Positions.Head) { Leaves = [Other] });
+    }
+
     public void Dispose() => _database.Dispose();
 
     private static CopyCursor CopyFrom(NodeName source, ImmutableDictionary<NodeName, double> vector) =>

@@ -34,7 +34,8 @@ internal sealed class OperatorSteps(SimulatedCluster cluster) : Workload(cluster
         // A copy moves the head beyond the end of the log, which is all that peers can confirm.
         var logEnd = node.Engine.ReadLogBackwards(double.MaxValue, 1).Transactions is [var last, ..] ? last.Position : mark.Head;
         node.Marked = (SettlementMark.At(cluster.Setup.Has(Combinations.HarperNodes) ? node.Engine.Positions.Head : logEnd), node.Now);
-        var request = new CommitRequest.Settle(upTo) { QuietTo = mark.QuietTo(at) };
+        var leaves = cluster.All.Where(member => member.Role == NodeRole.Leaf && member.Hubs.Contains(node)).Select(member => member.Self);
+        var request = new CommitRequest.Settle(upTo) { QuietTo = mark.QuietTo(at), Leaves = [.. leaves] };
         while (upTo > 0 && node.Commit(request) is CommitResult.Maintained { Count: > 0 }) cluster.Reach(Branch.Settled);
     }
 

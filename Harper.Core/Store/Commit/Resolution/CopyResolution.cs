@@ -388,7 +388,8 @@ internal static class CopyResolution
 
         // Lost writes that are still to come back must not count as purged. A copy that ends at the newest claim has had them all.
         var mayLackOwn = isBehind && cursor.Vector.GetValueOrDefault(self) != before.Floor.GetValueOrDefault(self);
-        positions = PurgeState.Inherit(positions, mayLackOwn ? cursor with { Vector = cursor.Vector.Remove(self) } : cursor);
+        var inherited = cursor.Vector.RemoveRange(SetBack.LeftUnswept(before, cursor, self));
+        positions = PurgeState.Inherit(positions, cursor with { Vector = mayLackOwn ? inherited.Remove(self) : inherited });
 
         // An original states the position of its own log, and nothing about other origins.
         var isOriginal = cursor.SourceIncarnation == Incarnations.OfOriginal;
@@ -409,6 +410,7 @@ internal static class CopyResolution
         if (isOriginal) OriginalCopies.PassTo(group, cursor.Source, cursor.StartPosition);
         UpdateMissingRows(group, cursor, group.State.Tables.Values.Select(table => table.Definition));
         DeferredRows.OnCopyEnd(group, before.Through);
+        group.Positions = SetBack.AfterStaleSource(group.Positions, before, cursor, self, group.Head);
         group.Positions = SetBack.AwaitingOwnWrites(group.Positions, cursor, self);
         group.Positions = SetBack.AfterPartialRecovery(group.Positions, before, cursor, self);
         group.Positions = SetBack.AfterCopyFromEdge(group.Positions, before, cursor, self);

@@ -65,7 +65,11 @@ internal static class MaintenanceResolution
     /// <summary>Removes tombstones and evicted rows, and folds counters, as far as every member has confirmed them (rules 4, 10, 25).</summary>
     public static CommitResult Settle(CommitGroup group, CommitRequest.Settle request)
     {
+        // Peers claim only a node's own writes. Without one, a hub that is rolled back together with a leaf would not notice (rule 16).
+        var (through, before) = (group.Positions.Through, group.Positions.Settled);
+        var hasRelayed = request.Leaves.Any(leaf => through.GetValueOrDefault(leaf) > before.GetValueOrDefault(leaf).Through);
         RepeatedChanges.OnSettled(group, request.UpTo);
+        if (hasRelayed && group.Positions is { SetBackAt: null, Copy: null }) PositionResolution.MarkAgainstRollback(group);
         if (group.Positions is { SeededAt: not null, Confirmed.IsEmpty: false, Copy: null }) group.Positions = group.Positions with { SeededAt = null };
         var settled = 0L;
         var quietTo = Math.Max(request.UpTo, request.QuietTo);
