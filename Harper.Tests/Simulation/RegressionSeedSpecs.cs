@@ -762,6 +762,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("1061301913:ColdStart,Snapshots,SmallThresholds,Trim,FullDisk,Sql,RaftLogs,Swarm")]
     // A hub and its leaf were rolled back together, and kept a row that the leaf had deleted.
     [InlineData("1061302529:Eventual,Leaves,Snapshots,SmallThresholds,Purge,ReadErrors,DiskRollback,CounterRuns,Swarm")]
+    // The oracle did not expect an edge to keep increments that it made before its first copy.
+    [InlineData("976449426:FullySharded,SingleReplica,GuardedShards,Edges,Trim,Join,Crashes,CounterRuns,WithheldWrites,Sql,ActiveActive,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

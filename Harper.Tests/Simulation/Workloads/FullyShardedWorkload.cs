@@ -167,8 +167,11 @@ internal sealed class FullyShardedWorkload : Workload
     {
         edge.CommitAll();
         if (Chance.Next(2) == 0) writes.Add(ClientWrite.Of(Foreign, WriteMode.Put, ("x", 1)));
+
+        // Before its first copy, an edge also keeps the increments that follow a write which has moved the row out of its filter.
+        var mayMoveOut = !Setup.Has(Feature.CounterRuns) || edge.Engine.Positions.Taken.Values.All(tables => tables.Allows(Table));
         var matching = writes.ConvertAll(write =>
-            OfEdges.Matches(RowText.Stored(edge, Table, write.Key)) ? write : new ClientWrite(write.Key, WriteMode.Put, ("x", 1)));
+            mayMoveOut && OfEdges.Matches(RowText.Stored(edge, Table, write.Key)) ? write : new ClientWrite(write.Key, WriteMode.Put, ("x", 1)));
         var text = _ledger.Send(edge, matching, isInDoubt: true);
         edge.CommitAll();
         return text;
