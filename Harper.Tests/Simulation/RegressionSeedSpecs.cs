@@ -764,6 +764,15 @@ public sealed class RegressionSeedSpecs
     [InlineData("1061302529:Eventual,Leaves,Snapshots,SmallThresholds,Purge,ReadErrors,DiskRollback,CounterRuns,Swarm")]
     // The oracle did not expect an edge to keep increments that it made before its first copy.
     [InlineData("976449426:FullySharded,SingleReplica,GuardedShards,Edges,Trim,Join,Crashes,CounterRuns,WithheldWrites,Sql,ActiveActive,Swarm")]
+    // A rolled-back hub accepted the session token of a delete that only the vector of an edge had brought.
+    [InlineData("933922398:Eventual,Edges,SmallThresholds,Trim,Purge,Resync,Verify,Drain,Partitions,Stalls,Crashes,ClockJumps,FullDisk,Corruption,"
+        + "DiskRollback,NodeLoss,Swarm")]
+    // A hub forgot its purges after a power loss, and took a deleted row from a rolled-back peer.
+    [InlineData("933937314:Eventual,Edges,Snapshots,AsyncDurability,Trim,Purge,FilterChanges,Partitions,Stalls,Crashes,ReadErrors,DiskRollback,Swarm")]
+    // A rolled-back peer returned a row that the hub had logged from an edge's copy, and had purged since.
+    [InlineData("933900183:Edges,SmallThresholds,Trim,Purge,Resync,Join,Crashes,DiskRollback,Swarm,UniqueAttribute")]
+    // A rolled-back node added a relayed increment of an edge to a copied counter that had folded it.
+    [InlineData("821118886:Edges,SmallThresholds,Purge,Drain,Restore,FilterChanges,DiskRollback,NodeLoss,EventualUpdates,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -60,8 +60,9 @@ public static class PeerMarks
     /// </summary>
     internal static bool AwaitsOwnWrite(ReplicationPositions positions, NodeName self, double version)
     {
-        if (version > (positions.SetBackAt ?? 0) && version <= positions.Floor.GetValueOrDefault(self) && MissesOwn(positions, self)) return true;
-        return positions.RestartGaps.EndOfGapWith(version) is { } end && positions.Confirmed.Values.Any(confirmed => confirmed < end);
+        var presentTo = positions.RowFilters.Keys.Any(positions.MayLackDeletesOf) ? 0 : positions.SetBackAt ?? 0;
+        if (version > presentTo && version <= positions.Floor.GetValueOrDefault(self) && MissesOwn(positions, self)) return true;
+        return positions.RestartGaps.GapWith(version) is { Before: var end } && positions.Confirmed.Values.Any(confirmed => confirmed < end);
     }
 
     /// <summary>The peer has changes of this node that were lost here, and this node has not copied from the peer since.</summary>

@@ -139,11 +139,17 @@ public sealed record ReplicationPositions
     /// <summary>
     /// What reads show, for the check of a session token. A copied change has no known predecessor, so <see cref="CopyVector"/> cannot leave it out.
     /// </summary>
-    internal ImmutableDictionary<NodeName, double> VisibleVector =>
-        DefersChanges ? CopyVector.ToImmutableDictionary(each => each.Key, each => VisibleVersion(each.Key, each.Value)) : Through;
+    internal ImmutableDictionary<NodeName, double> VisibleVector => DefersChanges || SetBackAt is not null
+        ? CopyVector.ToImmutableDictionary(each => each.Key, each => VisibleVersion(each.Key, each.Value))
+        : Through;
+
+    /// <summary>Whether an edge's copy has taken the vector of this recovering hub past deletes that only another peer's copy can apply (rule 22).</summary>
+    internal bool MayLackDeletesOf(NodeName edge) => SetBackAt is not null && HasCopiedFromEdge(edge, 0);
 
     private double VisibleVersion(NodeName origin, double version)
     {
+        if (MayLackDeletesOf(origin)) return 0;
+
         // A hub omits superseded changes to filtered rows, so its edge cannot tell whose writes a deferred change stands for. Raft commits are never deferred.
         if (ReceivesFilteredRows && !RowFilters.Values.Any(filter => filter.Edge == origin) && !Agreement.AgreedOrigin.Is(origin)) return 0;
         return DeferredCopies.TryGetValue(origin, out var oldest) ? Math.Min(version, Math.BitDecrement(oldest)) : version;

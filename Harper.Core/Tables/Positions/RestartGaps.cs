@@ -18,11 +18,11 @@ internal sealed record RestartGaps(ImmutableArray<(double After, double Before)>
     public bool ContainsTrimmed(double version, double floor) => Ranges.Any(gap => gap.After < version && version < gap.Before && gap.Before <= floor);
 
     /// <summary>Null: the version lies in no gap.</summary>
-    public double? EndOfGapWith(double version)
+    public (double After, double Before)? GapWith(double version)
     {
-        foreach (var (after, before) in Ranges)
+        foreach (var gap in Ranges)
         {
-            if (after < version && version < before) return before;
+            if (gap.After < version && version < gap.Before) return gap;
         }
 
         return null;

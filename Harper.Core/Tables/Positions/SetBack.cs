@@ -187,6 +187,18 @@ public static class SetBack
     }
 
     /// <summary>
+    /// Lost writes must not count as purged when they return. The purges from before the loss stay, because they keep a stale peer's deleted rows out.
+    /// </summary>
+    /// <param name="lost">The version of a lost write.</param>
+    internal static ReplicationPositions WithPurgesBefore(ReplicationPositions positions, NodeName self, double lost)
+    {
+        var through = positions.Through.GetValueOrDefault(self);
+        var intactTo = lost > through ? through : positions.RestartGaps.GapWith(lost)?.After ?? 0;
+        var purgedTo = Math.Min(intactTo, positions.Settled.GetValueOrDefault(self).Through);
+        return positions with { Settled = purgedTo > 0 ? positions.Settled.SetItem(self, new(purgedTo, 0, 0)) : positions.Settled.Remove(self) };
+    }
+
+    /// <summary>
     /// Requires a copy from every peer, once lost writes are found below newer ones (rule 16). The newer ones take the vectors of all peers past the
     /// lost ones, so no vector shows any more who has those.
     /// </summary>

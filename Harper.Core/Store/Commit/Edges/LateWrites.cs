@@ -76,13 +76,16 @@ internal static class LateWrites
         var (stamp, values) = (request.Transaction.Stamp, change.Value);
         var isOfOwnEdge = IsRelayed(group, row, request);
         if (!isOfOwnEdge && !RepeatedChanges.MayBeLate(group, request)) return false;
-        if (!IsSettledIncrement(group, new CopiedChange(change, stamp))) return false;
+
+        // A copied counter can be ahead of this node's purges.
+        var isBelowWatermark = CounterWatermarks.Covers(row.Current, stamp) && change.Kind == ChangeKind.Patch && Counter.HasAdd(values);
+        if (!isBelowWatermark && !IsSettledIncrement(group, new CopiedChange(change, stamp))) return false;
         if (row.Current is not { } current || current.Base >= stamp || current.Has(stamp)) return false;
         if (!current.Alive) return current.Patched.Any(MayBeNewerSum);
         if (isOfOwnEdge) return !HasExactWatermarks(group, row);
 
         // An increment from a copy leaves no receipt. Watermarks cannot decide, since the origin may be a Harper node whose changes come in any order.
-        return stamp.Version <= group.Positions.CopiedAt.GetValueOrDefault(stamp.Origin) && CounterWatermarks.Covers(current, stamp);
+        return stamp.Version <= group.Positions.CopiedAt.GetValueOrDefault(stamp.Origin) && isBelowWatermark;
 
         bool MayBeNewerSum(AttributeStamp attribute) => attribute.Stamp > stamp && attribute.Stamp.Version <= group.Positions.SettledTo
             && RecordReader.TryFind(values, attribute.Name, out var value) && Counter.TryReadAdd(value, out _);
@@ -203,7 +206,7 @@ internal static class LateWrites
     /// <summary>Raft commits keep their order, and a Harper node would count a repeated increment again.</summary>
     private static bool MayRelay(CommitGroup group, NodeName origin) => !Agreement.AgreedOrigin.Is(origin) && !WholeRowRules.IsInMixedCluster(group);
 
-    private static bool IsFilteredEdge(CommitGroup group, PendingRow row, NodeName origin) =>
+    public static bool IsFilteredEdge(CommitGroup group, PendingRow row, NodeName origin) =>
         group.Positions.FilterOfEdge(origin)?.Limits(row.Table.Name, toEdge: false) == true && row.Table.Rules.StoresWholeRows;
 
     /// <summary>Watermarks do not cover what a full counter has summed early.</summary>

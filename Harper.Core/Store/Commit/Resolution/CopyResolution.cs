@@ -354,6 +354,9 @@ internal static class CopyResolution
             var kind = !isForAllPeers && !wasRefused && harmsOtherPeers ? Edges.RowNoteKind.CopiedForEdges : Edges.RowNoteKind.None;
             if (!watched.IsDefault) logged = logged with { Note = Edges.RowNote.Of(watched, before, row.Current, stamp) with { Kind = kind } };
             group.Log(stamp, RemoteResolution.Unordered, null, [logged]);
+
+            // A rolled-back peer may read this entry after the purge of a later delete, and return it like a withheld write.
+            if (Edges.LateWrites.IsFilteredEdge(group, row, stamp.Origin)) group.Receipts.Add(stamp, row);
         }
 
         // The clock is never behind a version that was taken in (rule 8).
@@ -416,6 +419,7 @@ internal static class CopyResolution
         group.Positions = SetBack.AfterCopyFromEdge(group.Positions, before, cursor, self);
         group.Positions = SetBack.WithIncarnationsOfSource(group.Positions, before, cursor);
         group.Positions = SetBack.WithEndOfRecovery(group.Positions, before, group.Head);
+        CopySweep.RequireCopiesToEdges(group, before, cursor);
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         Edges.HubFollowing.OnCopyEnd(group, request);
         return new CommitResult.Applied(true);

@@ -38,6 +38,17 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
     /// <summary>Deletes such rows behind the last copied one, at the end of the copy.</summary>
     public static void End(CommitGroup group, CommitRequest.CopyComplete request) => SweepWhole(group, request);
 
+    /// <summary>The log does not show which rows a copy has deleted, so the edges of this hub need copies too.</summary>
+    /// <param name="before">The positions before the copy ended.</param>
+    public static void RequireCopiesToEdges(CommitGroup group, ReplicationPositions before, CopyCursor copy)
+    {
+        var (self, owed) = (group.State.Self, group.Positions.RowsOwed);
+        var edges = before.FiltersOfEdges.Select(filter => filter.Edge).Where(edge => double.IsFinite(owed.GetValueOrDefault(edge))).ToList();
+        if (edges is [] || SetBack.SweptBy(before, copy, self).IsEmpty) return;
+        var position = group.Head = Math.BitIncrement(group.Head);
+        group.Positions = group.Positions with { RowsOwed = owed.SetItems(edges.Select(edge => KeyValuePair.Create(edge, position))) };
+    }
+
     public static CommitResult Resolve(CommitGroup group, Batch batch) => new CommitResult.Applied(Sweep(group, batch.Of) is { IsFull: true });
 
     public static IEnumerable<(TableName Table, RecordKey Key)> KeysOf(IEnumerable<CopiedChange> changes) =>

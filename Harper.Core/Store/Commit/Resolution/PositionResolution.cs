@@ -115,7 +115,8 @@ internal static class PositionResolution
             }
 
             group.Head = Math.Max(group.Head, Math.BitIncrement(request.Seen));
-            positions = positions with { Floor = positions.Floor.SetItem(self, Math.Max(floor, request.Seen)), Settled = positions.Settled.Remove(self) };
+            positions = SetBack.WithPurgesBefore(positions, self, request.Seen);
+            positions = positions with { Floor = positions.Floor.SetItem(self, Math.Max(floor, request.Seen)) };
             if (positions.Skipped is { } skipped) positions = positions with { Skipped = (Math.Max(skipped.After, request.Seen), skipped.Before) };
             positions = positions with { RestartGaps = positions.RestartGaps.Above(request.Seen) };
             if (request.At is not null && positions.Copy is { } copy) positions = positions with { Copy = copy with { IsBehindClaim = true } };

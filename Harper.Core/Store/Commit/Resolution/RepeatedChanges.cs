@@ -19,10 +19,9 @@ internal static class RepeatedChanges
     public static bool WasTaken(CommitGroup group, PendingRow row, ChangeKind kind, Stamp stamp, CommitRequest.Remote? request)
     {
         // A copied counter can be ahead of the vector. A change that comes out of order was here if another of its values still has its stamp.
-        if (request is { FromOriginal: false } && CounterWatermarks.Covers(row.Current, stamp)
-            && (RemoteResolution.IsComplete(group, request) || row.Current!.Has(stamp)))
-            return true;
-        if (stamp.Version > group.Positions.SettledTo && !(row.Current?.Adds.Length >= Counter.MaxAdds)) return false;
+        var isFolded = request is { FromOriginal: false } && CounterWatermarks.Covers(row.Current, stamp);
+        if (isFolded && (RemoteResolution.IsComplete(group, request!) || row.Current!.Has(stamp))) return true;
+        if (!isFolded && stamp.Version > group.Positions.SettledTo && !(row.Current?.Adds.Length >= Counter.MaxAdds)) return false;
 
         // A base decides exactly about puts and deletes. Node records come in any order, and keep their tombstones.
         if ((kind != ChangeKind.Patch && row.Current is { } current && current.Base != default) || group.State.Name.IsSystem) return false;
