@@ -1,6 +1,6 @@
 # One image serves for all nodes. A node's settings come from a mounted harperdb-config.yaml or from environment variables.
 # deploy/package.sh builds the same image without a container engine. It reads the last stage of this file, and refuses a line that it does not know.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY . .
 RUN deploy/package.sh -o /built native folder && mv /built/harper-* /app

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the command harper, and makes its libraries known to `dotnet add package`. Needs the .NET SDK 10, and no root.
+# Installs the command harper, and makes its libraries known to `dotnet add package`. Needs the .NET SDK 11, and no root.
 #
 #   ./install.sh                     builds the clone in which this file lies
 #   ./install.sh URL[#BRANCH_OR_TAG] clones a git repository, and builds that
@@ -16,7 +16,7 @@ main() {
   [[ $# -le 1 && $source != -* ]] || fail "usage: install.sh [GIT_URL[#BRANCH_OR_TAG] | FOLDER_OF_PACKAGES | harper.VERSION.nupkg]"
   [ -n "$source" ] || [ -f "${BASH_SOURCE[0]:-}" ] || fail "name the git URL: ... | bash -s URL"
   [ -n "$source" ] || source=$(dirname "${BASH_SOURCE[0]}")
-  [[ $'\n'$(dotnet --list-sdks 2>/dev/null) == *$'\n'10.* ]] || fail "the .NET SDK 10 is missing: https://dotnet.microsoft.com/download"
+  [[ $'\n'$(dotnet --list-sdks 2>/dev/null) == *$'\n'11.* ]] || fail "the .NET SDK 11 is missing: https://dotnet.microsoft.com/download"
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds, and runs specs. Run by root, it installs what they need on a bare Debian machine with the .NET SDK.
+# Builds, and runs specs. Run by root, it installs what they need on a bare Debian machine with the .NET SDK and Node.js.
 #
 #   ./test.sh            the first tier: the cheap specs, cluster specs of every subject, and three with real processes. At most seven minutes on two cores
 #   ./test.sh --slow     the rest: the costly specs, all generated histories, and the specs that start programs. Builds every project, with analyzers
@@ -79,6 +79,9 @@ needs() { [ ${#sources[@]} = 0 ] || grep -rqE --include '*.cs' "$1" "${sources[@
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/harper-deploy-tools
 [ -z "${HARPER_LONG:-}" ] || export PATH=$PATH:$tools/bin:$tools-s3/bin
 
+# Debian's own Node.js is too old.
+has_node() { command -v npm >/dev/null && [ "$(node -p 'process.versions.node.split(".")[0]')" -ge 26 ]; }
+
 # Installs the programs that specs need beside the SDK. If all are there, the package manager is not called.
 install() {
   local missing=()
@@ -86,7 +89,8 @@ install() {
   needs nginx && ! PATH=$PATH:/usr/sbin command -v nginx >/dev/null && missing+=(nginx-light)
   needs curl && ! command -v curl >/dev/null && missing+=(curl)
   needs '\bgit\b' && ! command -v git >/dev/null && missing+=(git)
-  needs 'npm|InstalledApplication|OriginalNode|MixedCluster|MixedPair|ObjectServer|OidcProvider|(run|lint)\.sh' && ! command -v npm >/dev/null && missing+=(npm)
+  needs 'npm|InstalledApplication|OriginalNode|MixedCluster|MixedPair|ObjectServer|OidcProvider|(run|lint)\.sh' && ! has_node \
+    && { echo "please install: Node.js 26 or newer, with npm" >&2; return 1; }
   needs openssl && ! command -v openssl >/dev/null && missing+=(openssl)
   needs '[Mm]osquitto' && ! PATH=$PATH:/usr/sbin command -v mosquitto >/dev/null && missing+=(mosquitto)
   needs mosquitto_sub && ! command -v mosquitto_sub >/dev/null && missing+=(mosquitto-clients)
@@ -172,7 +176,7 @@ built=$SECONDS
 echo "Running the specs${HARPER_SHUFFLE:+ in the order HARPER_SHUFFLE=$HARPER_SHUFFLE}. Their whole output goes to $log"
 progress & reporter=$!
 # By default calls are counted only once no new method has run for 100 ms, and among specs that start all the time, hot code stays unoptimized.
-DOTNET_TC_CallCountingDelayMs=0 dotnet "$project/bin/Release/net10.0/${project##*/}.dll" --ansi off --output Detailed --results-directory "$results" \
+DOTNET_TC_CallCountingDelayMs=0 dotnet "$project/bin/Release/net11.0/${project##*/}.dll" --ansi off --output Detailed --results-directory "$results" \
   --report-xunit-xml --report-xunit-xml-filename report.xml "${selection[@]}" "$@" > "$log" 2>&1
 code=$?
 kill $reporter

@@ -3,10 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 
-# The tools need node 20. Where the machine has an older one, the installation of the original brings it along.
-if [ "$(node -p 'process.versions.node.split(".")[0]')" -lt 20 ]; then
-  PATH=$(dirname "$(readlink -f "$(../Harper.Tests/Original/install.sh)/node-20")"):$PATH
-fi
+[ "$(node -p 'process.versions.node.split(".")[0]')" -ge 26 ] || { echo "please install Node.js 26 or newer" >&2; exit 1; }
 # Specs run side by side, and only one of them may install.
 exec 9< package-lock.json; flock 9
 if ! cmp -s package-lock.json node_modules/installed-lock.json; then

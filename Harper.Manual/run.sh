@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the manual into a site with search, in Harper.Manual/bin. Needs Node.js 18 or newer with npm, and installs VitePress once per lock file.
+# Builds the manual into a site with search, in Harper.Manual/bin. Needs Node.js 26 or newer with npm, and installs VitePress once per lock file.
 #
 #   Harper.Manual/run.sh                    for the root of a web server
 #   Harper.Manual/run.sh --base /manual/    for a folder of one

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the downloads, which need no .NET where they run, and their SHA256SUMS. It runs on Linux with the .NET SDK 10, needs no root, and changes no source.
+# Builds the downloads, which need no .NET where they run, and their SHA256SUMS. It runs on Linux with the .NET SDK 11, needs no root, and changes no source.
 #
 #   deploy/package.sh                          all of them, into packages/
 #   deploy/package.sh linux-arm64 win-x64      only for these platforms: linux-x64, linux-arm64, win-x64, osx-arm64, osx-x64, or native for this machine's
@@ -55,7 +55,7 @@ floor=$(pinned floor)
 declare -A runtime_of=()
 for platform in "${wanted[@]}"; do
   bundled=${runtime:-$(pinned "$platform")}
-  [[ $bundled =~ ^10\.0\.[0-9]+$ ]] || fail "'$bundled' is not a version of .NET 10, such as $floor"
+  [[ $bundled =~ ^11\.0\.[0-9]+$ ]] || fail "'$bundled' is not a version of .NET 11, such as $floor"
   printf '%s\n' "$floor" "$bundled" | sort -CV || fail ".NET $bundled has published security advisories: bundle $floor or newer"
   runtime_of[$platform]=$bundled
 done

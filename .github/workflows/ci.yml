@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 90
     # The scripts install their programs from Debian's packages. Some specs mount a small disk, which needs privileges.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -26,5 +26,5 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: bash .ci/run

@@ -10,7 +10,7 @@ internal static class ScriptPart
 {
     public static void Write(StringBuilder text, Summary summary)
     {
-        if (!summary.Last(Kinds.Rest, ScriptRows.All[0].Name, "ours").Any()) return;
+        if (summary.Last(Kinds.Rest, ScriptRows.All[0].Name, "ours").Count == 0) return;
         text.Append("\n## JavaScript\n\nCalls per second of the same `resources.js` on one node of a pair, and that node's resident memory after each row. Harper has one worker thread.\n\n");
         text.Append("| Resource | Harper | Harper for .NET | Factor | CPU, µs: Harper, Harper for .NET ");
         text.Append("| Memory, MB: Harper, Harper for .NET |\n|---|---|---|---|---|---|\n");

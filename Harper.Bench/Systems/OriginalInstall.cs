@@ -12,14 +12,7 @@ internal static class OriginalInstall
         var program = Path.Combine(folder, "bin", "harperdb.js");
         if (!File.Exists(program)) throw new BenchFailure($"HARPERDB_DIR names {folder}, and there is no bin/harperdb.js in it: name the folder of the installed npm package");
         using var package = JsonDocument.Parse(File.ReadAllText(Path.Combine(folder, "package.json")));
-        return new SystemUnderTest("original", package.RootElement.GetProperty("version").GetString()!, [Node(folder), program]) { IsOriginal = true };
-    }
-
-    /// <summary>The Node.js to run the original with. The installer may leave a link beside the original to one that is new enough.</summary>
-    private static string Node(string folder)
-    {
-        var link = Path.Combine(Path.GetFullPath(Path.Combine(folder, "..", "..")), "node-20");
-        return File.Exists(link) ? link : "node";
+        return new SystemUnderTest("original", package.RootElement.GetProperty("version").GetString()!, ["node", program]) { IsOriginal = true };
     }
 
     private static string? Cached()

@@ -34,14 +34,15 @@ internal static class OurBuild
 
     /// <exception cref="BenchFailure">The build failed, or the packages of its runtime cannot be had. No other kind of build is taken instead, because its
     /// figures would not be comparable.</exception>
-    public static void Publish(string root, string folder, string intermediate)
+    public static void Publish(string root, string folder, string intermediate, bool bundlesRuntime = false)
     {
         var start = new ProcessStartInfo("dotnet")
         {
             WorkingDirectory = root, RedirectStandardOutput = true, RedirectStandardError = true,
             ArgumentList =
             {
-                "publish", "Harper.Host", "-c", "Release", "-r", "linux-x64", "--self-contained", "false", "-p:PublishReadyToRun=true",
+                "publish", "Harper.Host", "-c", "Release", "-r", "linux-x64", $"-p:SelfContained={bundlesRuntime}", "-p:PublishReadyToRun=true",
+                "-p:TreatWarningsAsErrors=false",
                 "-p:NuGetLockFilePath=obj/publishing.lock.json", "--artifacts-path", intermediate, "-o", folder,
             },
         };

@@ -23,7 +23,10 @@ internal static class Revision
         var archive = Path.Combine(checkout, "source.tar");
         if (Tool.Run("git", "-C", repository.Root, "archive", "-o", archive, hash) is not "") throw new BenchFailure($"git could not write {archive}");
         if (Tool.Run("tar", "-xf", archive, "-C", checkout) is not "") throw new BenchFailure($"tar could not unpack {archive}");
-        OurBuild.Publish(checkout, published, Path.Combine(checkout, "publishing"));
+
+        // An older revision may require another SDK and runtime than the installed ones. This SDK can build it, and bundles the runtime that it targets.
+        File.Delete(Path.Combine(checkout, "global.json"));
+        OurBuild.Publish(checkout, published, Path.Combine(checkout, "publishing"), bundlesRuntime: true);
         return OurBuild.OfFolder(id, published) with { Version = hash[..12] };
     }
 }

@@ -26,7 +26,11 @@ internal static class RecordJson
 
     public static JsonSerializerOptions From(JsonSerializerOptions given) => Fitted.GetValue(given, Fit);
 
+#if NET11_0_OR_GREATER
+    public static JsonTypeInfo<T> Info<T>(this JsonSerializerOptions options) => options.GetTypeInfo<T>();
+#else
     public static JsonTypeInfo<T> Info<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+#endif
 
     /// <summary>A value in the form of its own type.</summary>
     public static JsonElement ToJson(this JsonSerializerOptions options, object? value) =>

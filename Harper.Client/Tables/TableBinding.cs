@@ -15,7 +15,7 @@ internal sealed record TableBinding(HarperClient Client, string Database, string
 
     public static TableBinding Of<T>(HarperClient client, string? name, string? database)
     {
-        var type = client.Json.GetTypeInfo(typeof(T));
+        var type = client.Json.Info<T>();
         var key = type.Key() ?? throw new InvalidOperationException($"{typeof(T).Name} has no key: give it a public property Id, or mark one with [PrimaryKey]");
         var mark = typeof(T).GetCustomAttribute<TableAttribute>();
         return new TableBinding(client, database ?? mark?.Schema ?? client.Options.Database, name ?? mark?.Name ?? typeof(T).Name, type, key);

@@ -13,7 +13,7 @@ export const deadlineMs = 120_000;
 export const folder = mkdtempSync(`${tmpdir()}/harper-`);
 export const airports = resolve('../Harper.Host/Demo/airports.csv');
 
-const program = process.env.HARPER_DLL ?? resolve('../Harper.Host/bin/Release/net10.0/harper.dll');
+const program = process.env.HARPER_DLL ?? resolve('../Harper.Host/bin/Release/net11.0/harper.dll');
 const children = [];
 process.on('exit', () => {
   killNodes();

@@ -1,73 +1,68 @@
-using System.Globalization;
+using System.Text;
 using CsvHelper;
-using CsvHelper.Configuration;
-using CsvHelper.Delegates;
 using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
+using CsvRow = Harper.Core.BulkLoad.CsvRow;
 
 namespace Harper.Host.BulkLoad;
 
-/// <summary>
-/// Reads CSV with CsvHelper, which bounds the length of a field but not of a row (see <see cref="BoundedRows"/>), and guesses old encodings with UTF.Unknown.
-/// </summary>
+/// <summary>Reads CSV with CsvHelper, within the limits of <see cref="BoundedRows"/>, and guesses old encodings with UTF.Unknown.</summary>
 public sealed class CsvHelperReader : ICsvReader
 {
+    private static readonly CsvReaderOptions Defaults = new() { HasHeader = false, DetectSeparatorHint = false, TrackLineNumbers = true };
+
     public IEnumerable<string[]> Read(TextReader text) => Read(text, new CsvLayout()).Select(row => row.Cells);
 
     public IEnumerable<CsvRow> Read(TextReader text, CsvLayout layout)
     {
         if (text.Peek() == '\uFEFF') text.Read();
-        var badCells = new List<string>();
-        using var parser = new CsvParser(new BoundedRows(text, layout.Separator, layout.IsPadded, layout.Quote), Configuration(layout, badCells));
-        while (Next(parser)) yield return RowOf(parser, layout, badCells);
+        var isMalformed = false;
+        var (marks, rows) = (new AsciiMarks(layout), new BoundedRows(text, layout));
+        var options = Defaults with
+        {
+            Separator = marks.Swap(layout.Separator),
+            Quote = marks.Swap(layout.Quote),
+            TrimWhitespace = layout.IsPadded,
+            WhitespaceCharacters = " ",
+            OnMalformedRecord = _ => isMalformed = true,
+        };
+        using var parser = CsvReader.Create(rows, options);
+        for (; Next(parser); isMalformed = false)
+        {
+            var cells = new string[parser.FieldCount];
+            for (var i = 0; i < cells.Length; i++) cells[i] = marks.Swap(parser.GetString(i));
+            var line = (int)parser.LineNumber + LineBreaks(parser.RawRecord);
+            var ending = rows.TakeEnding(line);
+            var raw = isMalformed || layout.WithQuotes ? RawCells(marks.Swap(Encoding.UTF8.GetString(parser.RawRecord)), layout) : [];
+            if (isMalformed) Restore(cells, raw, layout, line);
+            yield return layout.WithQuotes
+                ? new CsvRow(cells, line, [.. raw.Select(cell => cell.AsSpan().TrimStart(' ').StartsWith(layout.Quote))]) { Ending = ending }
+                : new CsvRow(cells, line);
+        }
     }
 
     public char? ProposeSeparator(string sample)
     {
-        var configuration = new CsvConfiguration(CultureInfo.InvariantCulture) { DetectDelimiter = true, DetectDelimiterValues = [",", ";", "\t", "|"], Delimiter = "\0" };
-        return ConfigurationFunctions.GetDelimiter(new GetDelimiterArgs(sample, configuration)) is [var separator] && separator != '\0' ? separator : null;
+        using var parser = CsvReader.FromText(sample, Defaults);
+        return sample.Contains(parser.Separator, StringComparison.Ordinal) ? parser.Separator : null;
     }
 
     public EncodingGuess? GuessEncoding(byte[] sample) => LetterReading.Guess(sample);
 
-    private static CsvConfiguration Configuration(CsvLayout layout, List<string> badCells) => new(CultureInfo.InvariantCulture)
-    {
-        Delimiter = layout.Separator.ToString(),
-        Quote = layout.Quote,
-        Escape = layout.Quote,
-        HasHeaderRecord = false,
-        IgnoreBlankLines = true,
-        DetectColumnCountChanges = false,
-        TrimOptions = layout.IsPadded ? TrimOptions.Trim : TrimOptions.None,
-        MaxFieldSize = BoundedRows.MaxRow,
-        BadDataFound = bad => badCells.Add(bad.Field),
-    };
-
-    private static CsvRow RowOf(CsvParser parser, CsvLayout layout, List<string> badCells)
-    {
-        badCells.Clear();
-        var cells = parser.Record!;
-        if (badCells.Count > 0) Restore(cells, badCells, layout.Quote, parser.RawRow);
-        if (!layout.WithQuotes) return new CsvRow(cells, parser.RawRow);
-        var raw = parser.RawRecord;
-        var ending = raw switch
-        {
-            [.., '\r'] or [.., '\r', '\n'] => RowEnding.CarriageReturn,
-            [.., '\n'] => RowEnding.LineFeed,
-            _ => RowEnding.EndOfFile,
-        };
-        return new CsvRow(cells, parser.RawRow, QuotesOf(raw, cells, layout)) { Ending = ending };
-    }
+    private static int LineBreaks(ReadOnlySpan<byte> record) =>
+        record.ContainsAny("\r\n"u8) ? record.Count((byte)'\n') + record.Count((byte)'\r') - record.Count("\r\n"u8) : 0;
 
     /// <summary>
     /// Puts quotes back into values. A quote inside a value is a letter like any other (<c>5" pipe</c>), but the parser removes some of them if the value
     /// begins with a quote.
     /// </summary>
-    private static void Restore(string[] cells, List<string> badCells, char quote, int line)
+    private static void Restore(string[] cells, List<string> raw, CsvLayout layout, int line)
     {
-        var isOpen = false;
-        foreach (var bad in badCells)
+        var (isOpen, quote) = (false, layout.Quote);
+        for (var i = 0; i < cells.Length; i++)
         {
+            var bad = layout.IsPadded ? raw[i].Trim(' ') : raw[i];
+            if (!bad.Contains(quote, StringComparison.Ordinal) || (bad[0] == quote && AfterQuotes(bad, 0, quote) == bad.Length)) continue;
             var value = bad.Trim();
             var isOdd = value.Count(character => character == quote) % 2 == 1;
             var isClosed = value.Length > 1 && value.EndsWith(quote);
@@ -77,47 +72,46 @@ public sealed class CsvHelperReader : ICsvReader
                     $"Line {line - bad.Count(character => character == '\n')} has a quote at '{Short(value)}' that does not end where its value does: close it, or write a quote within a value in quotes twice");
             if (!value.StartsWith(quote)) continue;
             isOpen |= !isClosed;
-            var index = Array.FindIndex(cells, cell => IsSameButQuotes(cell, value, quote));
-            if (index >= 0) cells[index] = isClosed ? value[1..^1].Replace($"{quote}{quote}", $"{quote}", StringComparison.Ordinal) : bad;
+            cells[i] = isClosed ? value[1..^1].Replace($"{quote}{quote}", $"{quote}", StringComparison.Ordinal) : bad;
         }
     }
 
-    private static bool IsSameButQuotes(string cell, string value, char quote) =>
-        cell.Trim().Where(character => character != quote).SequenceEqual(value.Where(character => character != quote));
-
-    private static bool[] QuotesOf(string record, string[] cells, CsvLayout layout)
+    /// <summary>The cells of a row as the text has them, with their quotes and spaces.</summary>
+    private static List<string> RawCells(string record, CsvLayout layout)
     {
-        var (quote, separator) = (layout.Quote, layout.Separator);
-        var quoted = new bool[cells.Length];
-        var at = 0;
-        for (var i = 0; i < cells.Length && at < record.Length; i++)
+        List<string> cells = [];
+        for (var (start, at) = (0, 0); start <= record.Length; start = ++at)
         {
-            while (at < record.Length && record[at] == ' ' && separator != ' ') at++;
-            quoted[i] = at < record.Length && record[at] == quote;
-            if (quoted[i])
-            {
-                for (at++; at < record.Length; at++)
-                {
-                    if (record[at] != quote) continue;
-                    if (at + 1 == record.Length || record[at + 1] != quote) break;
-                    at++;
-                }
-            }
-            while (at < record.Length && record[at] != separator) at++;
+            while (at < record.Length && record[at] == ' ' && layout is { IsPadded: true, Separator: not ' ' }) at++;
+            if (at < record.Length && record[at] == layout.Quote) at = Math.Min(AfterQuotes(record, at, layout.Quote), record.Length);
+            while (at < record.Length && record[at] != layout.Separator) at++;
+            cells.Add(record[start..at]);
+        }
+        return cells;
+    }
+
+    /// <summary>The index after the quote that closes the one at <paramref name="opening"/>. It lies beyond the text if none does.</summary>
+    private static int AfterQuotes(string text, int opening, char quote)
+    {
+        var at = opening + 1;
+        for (; at < text.Length; at++)
+        {
+            if (text[at] != quote) continue;
+            if (at + 1 == text.Length || text[at + 1] != quote) break;
             at++;
         }
-        return quoted;
+        return at + 1;
     }
 
-    private static bool Next(CsvParser parser)
+    private static bool Next(CsvReader parser)
     {
         try
         {
             return parser.Read();
         }
-        catch (CsvHelperException problem)
+        catch (CsvFormatException problem)
         {
-            throw OperationError.Bad($"The CSV text is broken near line {parser.RawRow}: {problem.Message.Split('\n')[0].Trim()}");
+            throw OperationError.Bad($"The CSV text is broken near line {problem.LineNumber}: {problem.Message.Split('\n')[0].Trim()}");
         }
     }
 

@@ -24,7 +24,7 @@ internal static class JobWait
         using var progress = ProgressLine.OnStandardError();
         var job = await FollowAsync(node, id, message => progress.Show(message[..Math.Min(message.Length, 60)]), cancellation).ConfigureAwait(false);
         progress.Clear();
-        await errors.WriteLineAsync(Printable(job.Member("message").Text())).ConfigureAwait(false);
+        await errors.WriteLineAsync(Printable(job.Member("message").Text()), CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <param name="show">Is told the job's message while it runs.</param>

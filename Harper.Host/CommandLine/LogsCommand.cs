@@ -69,7 +69,8 @@ internal static class LogsCommand
             }
             catch (CommandFailure failure) when (failure.Status is null or >= 500)
             {
-                if (!isAway) await errors.WriteLineAsync($"harper: {Terminal.Printable(failure.Message)} Trying again.").ConfigureAwait(false);
+                if (!isAway) await errors.WriteLineAsync($"harper: {Terminal.Printable(failure.Message)} Trying again.", CancellationToken.None)
+                    .ConfigureAwait(false);
                 isAway = true;
             }
         }

@@ -36,7 +36,7 @@ internal sealed class PointInTime(List<BackupFile> backups, DateTime until, Data
                 {
                     prepared.Remove(name);
                     stores.Remove(StoreMending.PendingOf(folders.FolderOf(name)));
-                    await output.WriteLineAsync($"Database '{name}' did not exist then, and is left as it is").ConfigureAwait(false);
+                    await output.WriteLineAsync($"Database '{name}' did not exist then, and is left as it is", CancellationToken.None).ConfigureAwait(false);
                 }
             }
             finally

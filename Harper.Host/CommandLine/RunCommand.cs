@@ -103,7 +103,8 @@ internal static class RunCommand
                     if (ended != host.Lost) await Task.WhenAny(host.DrainAsync(), hurry.Task, host.Lost).ConfigureAwait(false);
                     if (ended == stop.Task) return 0;
                     if (ended == host.RestartAsked) continue;
-                    await errors.WriteLineAsync($"harper: the node cannot continue: {await host.Lost.ConfigureAwait(false)}").ConfigureAwait(false);
+                    await errors.WriteLineAsync($"harper: the node cannot continue: {await host.Lost.ConfigureAwait(false)}", CancellationToken.None)
+                        .ConfigureAwait(false);
                     return HostStartException.StoreFailed;
                 }
             }
@@ -112,13 +113,13 @@ internal static class RunCommand
         catch (HostStartException failure)
         {
             if (mayAsk && failure.ExitCode == HostStartException.NoAdministrator && Terminal.CanAsk) return null;
-            await errors.WriteLineAsync("harper: " + failure.Message).ConfigureAwait(false);
+            await errors.WriteLineAsync("harper: " + failure.Message, CancellationToken.None).ConfigureAwait(false);
             return failure.ExitCode;
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             // An error in the program: its report needs the whole exception.
-            await errors.WriteLineAsync($"harper: the node cannot start: {failure}").ConfigureAwait(false);
+            await errors.WriteLineAsync($"harper: the node cannot start: {failure}", CancellationToken.None).ConfigureAwait(false);
             return HostStartException.Fault;
         }
         catch (OperationCanceledException) when (stop.Task.IsCompleted)

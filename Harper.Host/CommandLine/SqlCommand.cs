@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using CsvHelper;
@@ -156,7 +155,8 @@ internal sealed partial class SqlCommand(NodeClient node, TextWriter output)
     private void WriteCsv(JsonElement columns, JsonElement rows)
     {
         var isTerminal = Width() is not null;
-        using var csv = new CsvWriter(output, CultureInfo.InvariantCulture, leaveOpen: true);
+        var options = new CsvWriterOptions { Quoting = CsvQuoting.WhenNeededOrWhitespace, ValidateFieldCount = false };
+        using var csv = CsvWriter.Create(output, options, leaveOpen: true);
         WriteLine(columns.EnumerateArray().Select(column => column.GetProperty("name")));
         foreach (var row in rows.EnumerateArray()) WriteLine(row.EnumerateObject().Select(column => column.Value));
 
@@ -168,7 +168,7 @@ internal sealed partial class SqlCommand(NodeClient node, TextWriter output)
                 csv.WriteField(isTerminal ? Terminal.Printable(text) : text);
             }
 
-            csv.NextRecord();
+            csv.EndRecord();
         }
     }
 

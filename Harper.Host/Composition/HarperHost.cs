@@ -111,7 +111,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var report = loader.Load();
         if (report.Config is not { } config)
         {
-            foreach (var warning in report.Warnings) await errors.WriteLineAsync("warning: " + warning).ConfigureAwait(false);
+            foreach (var warning in report.Warnings) await errors.WriteLineAsync("warning: " + warning, CancellationToken.None).ConfigureAwait(false);
             throw new HostStartException(report.ErrorMessage, HostStartException.BadConfiguration);
         }
         // Refused before the root folder is made, so that a start that was only tried leaves nothing behind.

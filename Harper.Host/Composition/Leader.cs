@@ -120,10 +120,11 @@ internal sealed record Leader(Uri Url, object Authorization)
             return false;
         }
         log.Log(LogLevel.Information, LogSeverity.Notify, "Joined the cluster of {Leader}; its databases are copied to here", joined);
-        await output.WriteLineAsync($"Joined the cluster of {joined}. Copying its databases: harper status shows the progress.").ConfigureAwait(false);
+        await output.WriteLineAsync($"Joined the cluster of {joined}. Copying its databases: harper status shows the progress.", CancellationToken.None)
+            .ConfigureAwait(false);
 
         // Seeds join one after the other, so two voters are only a step on the way.
-        foreach (var warning in Seeds is null ? warnings : []) await output.WriteLineAsync($"warning: {warning}").ConfigureAwait(false);
+        foreach (var warning in Seeds is null ? warnings : []) await output.WriteLineAsync($"warning: {warning}", CancellationToken.None).ConfigureAwait(false);
         return true;
     }
 
@@ -136,7 +137,7 @@ internal sealed record Leader(Uri Url, object Authorization)
             var (member, failure) = await attempt().ConfigureAwait(false);
             if (failure is not var (waiting, givingUp, patience)) return member;
             if (Stopwatch.GetElapsedTime(began) >= patience) throw new HostStartException(givingUp, HostStartException.NoLeader);
-            if (waiting != said) await output.WriteLineAsync(said = waiting).ConfigureAwait(false);
+            if (waiting != said) await output.WriteLineAsync(said = waiting, CancellationToken.None).ConfigureAwait(false);
         }
     }
 

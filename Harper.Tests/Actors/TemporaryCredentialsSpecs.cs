@@ -18,7 +18,7 @@ public sealed class TemporaryCredentialsSpecs
     [InlineData("\"aa.bb.cc\"", "Bearer aa.bb.cc")]
     [InlineData("null", null)]
     public void Every_form_should_become_the_header_that_it_means(string given, string? header) =>
-        Assert.Equal(header, TemporaryCredentials.ToHeader(JsonDocument.Parse(given).RootElement));
+        Assert.Equal(header, TemporaryCredentials.ToHeader(JsonElement.Parse(given)));
 
     [Theory]
     [InlineData("\"\"")]
@@ -31,7 +31,7 @@ public sealed class TemporaryCredentialsSpecs
     [InlineData("[]")]
     public void What_is_none_should_be_refused_without_being_repeated(string given)
     {
-        var error = Assert.Throws<OperationError>(() => TemporaryCredentials.ToHeader(JsonDocument.Parse(given).RootElement));
+        var error = Assert.Throws<OperationError>(() => TemporaryCredentials.ToHeader(JsonElement.Parse(given)));
         Assert.Equal(400, error.Status);
         Assert.DoesNotContain("Secret-7", error.Message, StringComparison.Ordinal);
     }

@@ -214,7 +214,7 @@ public sealed class EdgeRuleSpecs
     private static DialPlan PlanOf(NodeName self, params string[] routes)
     {
         var settings = new MembershipSettings { Self = self, Url = $"ws://{self}:9933" };
-        var parsed = settings.CreateRouteParser().Parse(routes.Select(route => JsonDocument.Parse(route).RootElement));
+        var parsed = settings.CreateRouteParser().Parse(routes.Select(route => JsonElement.Parse(route)));
         return DialPlanner.Plan(settings, NodeRecords.Empty, parsed, [new LocalDatabase(DatabaseName.Data, [])]);
     }
 

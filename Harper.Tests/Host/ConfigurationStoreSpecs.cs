@@ -131,7 +131,7 @@ public sealed class ConfigurationStoreSpecs : IDisposable
     {
         using var buffer = new MemoryStream();
         using (var writer = new Utf8JsonWriter(buffer)) Store().Write(writer);
-        var told = JsonDocument.Parse(buffer.ToArray()).RootElement;
+        var told = JsonElement.Parse(buffer.ToArray());
         Assert.Equal(9933, told.GetProperty("replication").GetProperty("port").GetInt32());
         Assert.False(told.GetProperty("authentication").GetProperty("authorizeLocal").GetBoolean());
         Assert.Equal("kept", told.GetProperty("mine").GetProperty("own").GetString());
@@ -149,5 +149,5 @@ public sealed class ConfigurationStoreSpecs : IDisposable
     private ConfigurationStore Store() => new(Loader(), Loader().Load().Config!, TimeProvider.System);
 
     private Harper.Actors.Configuration.ConfigurationChange Set(string json) =>
-        Store().Set(JsonDocument.Parse(json).RootElement.EnumerateObject().Select(property => KeyValuePair.Create(property.Name, property.Value)));
+        Store().Set(JsonElement.Parse(json).EnumerateObject().Select(property => KeyValuePair.Create(property.Name, property.Value)));
 }

@@ -84,8 +84,7 @@ public sealed class ContentTypeSpecs
     public void No_bytes_should_break_the_readers()
     {
         var random = new Random(7);
-        var whole = MessagePackSerializer.Serialize(new Dictionary<string, object?> { ["records"] = new object?[] { 1, "text", -1.5, null, true, DateTime.UnixEpoch, new byte[] { 9 } } },
-            cancellationToken: TestContext.Current.CancellationToken);
+        var whole = MessagePackSerializer.Serialize(new Dictionary<string, object?> { ["records"] = new object?[] { 1, "text", -1.5, null, true, DateTime.UnixEpoch, new byte[] { 9 } } });
         for (var round = 0; round < 20_000; round++)
         {
             var bytes = new byte[random.Next(1, 40)];

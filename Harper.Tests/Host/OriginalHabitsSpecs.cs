@@ -48,7 +48,7 @@ public sealed class OriginalHabitsSpecs
     private static async Task<string> RunAsync(LocalNode node, params string[] arguments)
     {
         var home = Directory.CreateTempSubdirectory("harper-home-");
-        var start = new ProcessStartInfo(Path.Combine(OriginalNode.Installation, "node-20"), [Path.Combine(OriginalNode.Installation, "node_modules", "harperdb", "bin", "harperdb.js"), .. arguments])
+        var start = new ProcessStartInfo("node", [Path.Combine(OriginalNode.Installation, "node_modules", "harperdb", "bin", "harperdb.js"), .. arguments])
         {
             RedirectStandardOutput = true, RedirectStandardError = true, Environment = { ["ROOTPATH"] = node.Root, ["HOME"] = home.FullName },
         };

@@ -123,7 +123,7 @@ public sealed class StatusCommandSpecs
         Assert.EndsWith(alarm, shown, StringComparison.Ordinal);
     }
 
-    private static StatusPicture Picture(string json) => StatusPicture.Of(JsonDocument.Parse(json).RootElement);
+    private static StatusPicture Picture(string json) => StatusPicture.Of(JsonElement.Parse(json));
 
     private sealed class Noon : TimeProvider
     {

@@ -15,8 +15,8 @@ public sealed class DownloadSpecs(ITestOutputHelper figures) : IDisposable
     [Theory]
     [InlineData("linux-mips", "linux-mips is no platform")]
     [InlineData("win-x64 image", "only Linux has an image")]
-    [InlineData("native folder --runtime 10.0.9", ".NET 10.0.9 has published security advisories")]
-    [InlineData("native folder --runtime latest", "'latest' is not a version of .NET 10")]
+    [InlineData("native folder --runtime 10.0.16", "'10.0.16' is not a version of .NET 11")]
+    [InlineData("native folder --runtime latest", "'latest' is not a version of .NET 11")]
     [InlineData("--from nowhere", "nowhere has no harper.dll")]
     public async Task What_cannot_be_built_should_be_refused_before_anything_is_written(string arguments, string cause)
     {

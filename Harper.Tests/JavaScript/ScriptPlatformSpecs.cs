@@ -243,11 +243,11 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
         socket.Options.SetRequestHeader("Authorization", NodeProcess.Basic("admin", SecuredNode.Password).ToString());
         await socket.ConnectAsync(new Uri($"ws://{_node.Address}:9926{path}"), Cancellation);
         var message = new Dictionary<string, object> { ["text"] = "é", ["bytes"] = new byte[] { 0xff } };
-        await socket.SendAsync(MessagePackSerializer.Serialize(message, cancellationToken: Cancellation), WebSocketMessageType.Binary, true, Cancellation);
+        await socket.SendAsync(MessagePackSerializer.Serialize(message), WebSocketMessageType.Binary, true, Cancellation);
 
         var answer = new byte[100];
         var received = await socket.ReceiveAsync(answer, Cancellation);
-        Assert.Equal(MessagePackSerializer.Serialize<object?[]>([id, "é", message["bytes"]], cancellationToken: Cancellation), answer[..received.Count]);
+        Assert.Equal(MessagePackSerializer.Serialize<object?[]>([id, "é", message["bytes"]]), answer[..received.Count]);
     }
 
     private async Task DeployAsync(string project, string code, string? schema = null)

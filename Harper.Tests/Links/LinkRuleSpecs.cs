@@ -86,7 +86,7 @@ public sealed class LinkRuleSpecs
     [InlineData("""{"host":"b","compression":true}""", "'auto', 'always' or 'never'")]
     public void A_route_should_carry_options_or_be_refused_for_them(string json, string? problem)
     {
-        var routes = new RouteParser(new NodeName("a"), "ws", 9933).Parse([JsonDocument.Parse(json).RootElement]);
+        var routes = new RouteParser(new NodeName("a"), "ws", 9933).Parse([JsonElement.Parse(json)]);
         if (problem is null) Assert.Equal(new LinkOptions(true, 1_500_000, LinkCompression.Never), Assert.Single(routes.Routes).Options);
         else Assert.Contains(problem, Assert.Single(routes.Problems).Problem);
     }

@@ -24,7 +24,7 @@ internal sealed class CheckingCluster : IAsyncDisposable
     public async Task<ClusterNode> StartAsync(string name, string[] routes, IssuedCertificate issued, string authority, string? verification)
     {
         var errors = new List<string>();
-        var settings = RevocationSettingsReader.Read(verification is null ? null : JsonDocument.Parse(verification).RootElement, "certificateVerification", errors);
+        var settings = RevocationSettingsReader.Read(verification is null ? null : JsonElement.Parse(verification), "certificateVerification", errors);
         Assert.Empty(errors);
         using var loggers = LoggerFactory.Create(builder => builder.AddProvider(Log));
         var check = new RevocationCheck(settings, [IPNetwork.Parse("127.0.0.0/8")], () => DateTimeOffset.UtcNow + Ahead, loggers.CreateLogger<RevocationCheck>());

@@ -224,7 +224,7 @@ public sealed class RevocationCheckSpecs : IDisposable
     private ICertificateRevocationCheck Check(string? settings, params string[] allowed)
     {
         var errors = new List<string>();
-        var read = RevocationSettingsReader.Read(settings is null ? null : JsonDocument.Parse(settings).RootElement, "certificateVerification", errors);
+        var read = RevocationSettingsReader.Read(settings is null ? null : JsonElement.Parse(settings), "certificateVerification", errors);
         Assert.Empty(errors);
         var check = new RevocationCheck(read, [.. allowed.Select(IPNetwork.Parse)], () => _now, NullLogger<RevocationCheck>.Instance);
         _made.Add(check);

@@ -38,14 +38,14 @@ public sealed class RevocationSettingsSpecs
     public void What_cannot_be_understood_should_be_an_error(string given, string expected)
     {
         var errors = new List<string>();
-        RevocationSettingsReader.Read(JsonDocument.Parse(given).RootElement, "verify", errors);
+        RevocationSettingsReader.Read(JsonElement.Parse(given), "verify", errors);
         Assert.StartsWith(expected, Assert.Single(errors), StringComparison.Ordinal);
     }
 
     private static RevocationSettings Read(string given)
     {
         var errors = new List<string>();
-        var read = RevocationSettingsReader.Read(JsonDocument.Parse(given).RootElement, "verify", errors);
+        var read = RevocationSettingsReader.Read(JsonElement.Parse(given), "verify", errors);
         Assert.Empty(errors);
         return read;
     }

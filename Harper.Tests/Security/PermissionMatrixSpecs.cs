@@ -137,7 +137,7 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         var credentials = $$"""{"username":"{{role.Name}}","password":"{{SecuredNode.Password}}",""";
         var tokens = await _node.CallAsync(credentials + "\"operation\":\"create_authentication_tokens\"}", null);
         var session = await _node.CallAsync(credentials + "\"operation\":\"login\"}", null);
-        var permission = Harper.Core.Permissions.RolePermissionReader.Read(JsonDocument.Parse(role.Permission).RootElement);
+        var permission = Harper.Core.Permissions.RolePermissionReader.Read(JsonElement.Parse(role.Permission));
         var caller = new Caller(role.Name, SuperUser: false) { Role = permission };
         return
         [

@@ -117,5 +117,5 @@ public sealed class PermissionSpecs : IDisposable
 
     private static Caller With(string permission) => new("bob", SuperUser: false) { Role = Read(permission) };
 
-    private static RolePermission Read(string permission) => RolePermissionReader.Read(JsonDocument.Parse(permission).RootElement);
+    private static RolePermission Read(string permission) => RolePermissionReader.Read(JsonElement.Parse(permission));
 }

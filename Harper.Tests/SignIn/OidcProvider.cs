@@ -25,8 +25,7 @@ internal sealed class OidcProvider(string issuer, Process process) : IAsyncDispo
     public static async Task<OidcProvider> StartAsync(string address)
     {
         var (script, issuer) = (Path.Combine(Repository.Root, "Harper.Tests", "SignIn", "Provider", "provider.mjs"), $"http://{address}:9400");
-        var node = Path.Combine(OriginalNode.Installation, "node-20");
-        var process = Processes.Start(new ProcessStartInfo(node, [script, Processes.InstallationOf("SignIn/Provider"), issuer])
+        var process = Processes.Start(new ProcessStartInfo("node", [script, Processes.InstallationOf("SignIn/Provider"), issuer])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

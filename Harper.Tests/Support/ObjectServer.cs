@@ -18,9 +18,9 @@ internal sealed class ObjectServer(string address) : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        var (script, node) = (Processes.InstallationOf("ObjectStore"), OriginalNode.Installation);
+        var script = Processes.InstallationOf("ObjectStore");
         var start = new ProcessStartInfo(
-            Path.Combine(node, "node-20"),
+            "node",
             [Path.Combine(script, "node_modules", "s3rver", "bin", "s3rver.js"), "-s", "-d", _folder.Path, "-a", address, "-p", $"{Port}", "--configure-bucket", Bucket])
         {
             RedirectStandardOutput = true, RedirectStandardError = true,

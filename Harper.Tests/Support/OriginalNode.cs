@@ -13,7 +13,7 @@ namespace Harper.Tests.Support;
 /// </summary>
 internal sealed class OriginalNode : NodeProcess
 {
-    private static readonly string[] InEveryThread = ["code-cache.cjs", "lazy-modules.cjs", "open-cursors.cjs"];
+    private static readonly string[] InEveryThread = ["lazy-modules.cjs", "open-cursors.cjs"];
 
     private readonly Dictionary<string, string> _environment;
 
@@ -113,7 +113,7 @@ internal sealed class OriginalNode : NodeProcess
             }
             console.log(changed);
             """);
-        using var node = Processes.Start(new ProcessStartInfo(Path.Combine(Installation, "node-20"), [script, Path.Combine(Root, "database", database + ".mdb")]) { RedirectStandardOutput = true });
+        using var node = Processes.Start(new ProcessStartInfo("node", [script, Path.Combine(Root, "database", database + ".mdb")]) { RedirectStandardOutput = true });
         var said = await node.StandardOutput.ReadToEndAsync();
         await node.WaitForExitAsync();
         return int.Parse(said, System.Globalization.CultureInfo.InvariantCulture);
@@ -147,12 +147,15 @@ internal sealed class OriginalNode : NodeProcess
 
     protected override ProcessStartInfo Command()
     {
-        var (node, program) = Other ?? (Path.Combine(Installation, "node-20"), Path.Combine(Installation, "node_modules", "harperdb", "bin", "harperdb.js"));
+        var (node, program) = Other ?? ("node", Path.Combine(Installation, "node_modules", "harperdb", "bin", "harperdb.js"));
         var start = new ProcessStartInfo(node, ["--require", Preloaded("short-keys.cjs"), program]);
         foreach (var (key, value) in _environment) start.Environment[key] = value;
         // Worker threads get this variable, but not the arguments.
         start.Environment["NODE_OPTIONS"] = string.Join(' ', InEveryThread.Select(script => $"--require \"{Preloaded(script)}\""));
         start.Environment["ORIGINAL_INSTALLATION"] = Installation;
+
+        // Each thread of an original would otherwise compile the same two thousand modules at every start.
+        start.Environment["NODE_COMPILE_CACHE"] = Path.Combine(Installation, "compiled");
         if (ClockAhead != TimeSpan.Zero)
         {
             var script = Path.Combine(Folder, "clock.js");

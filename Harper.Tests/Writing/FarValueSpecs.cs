@@ -17,7 +17,7 @@ public sealed class FarValueSpecs(WritingNode writing)
         await writing.AskAsync("PUT", "/Asset/far", JsonSerializer.Serialize(new { day }));
         using var answer = await writing.Node.SendAsync("GET", "/Asset/far.day", headers: ("Accept", "application/x-msgpack"));
         var cancellation = TestContext.Current.CancellationToken;
-        var read = MessagePackSerializer.Deserialize<DateTime>(await answer.Content.ReadAsByteArrayAsync(cancellation), cancellationToken: cancellation);
+        var read = MessagePackSerializer.Deserialize<DateTime>(await answer.Content.ReadAsByteArrayAsync(cancellation));
         Assert.Equal(JsonSerializer.Deserialize<DateTime>($"\"{day}\""), read);
     }
 

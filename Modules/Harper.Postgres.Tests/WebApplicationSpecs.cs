@@ -36,7 +36,7 @@ public sealed class WebApplicationSpecs : IAsyncDisposable
     {
         await StartWithOneAwayAsync();
         string[] sites = [$"http://{_prefix}.21:8000", $"http://{_prefix}.22:8000"];
-        var identity = Path.Combine(Installed, "identity", "bin", "Debug", "net10.0", "identity.dll");
+        var identity = Path.Combine(Installed, "identity", "bin", "Debug", "net11.0", "identity.dll");
         await Task.WhenAll(sites.Select(site => ServeAsync(site, "dotnet", identity, "--urls", site)));
         Assert.Equal(HttpStatusCode.OK, await PostAsync(sites[0], "register", "ann"));
         Assert.Equal(HttpStatusCode.BadRequest, await PostAsync(sites[1], "register", "ann"));

@@ -1,4 +1,4 @@
-// A node keeps all digits of whole numbers. Those that a number would round are read as bigint. Node.js 20 shows a reviver no source, so they travel as texts.
+// A node keeps all digits of whole numbers. Those that a number would round are read as bigint. Older browsers show a reviver no source, so they travel as texts.
 const mark = `bigint${Math.random().toString(36).slice(2)}:`;
 const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 

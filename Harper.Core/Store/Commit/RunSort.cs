@@ -32,7 +32,7 @@ internal static class RunSort
         }
     }
 
-    private static int FirstGreater<T>(Span<T> sorted, T item, Comparison<T> compare)
+    private static int FirstGreater<T>(ReadOnlySpan<T> sorted, T item, Comparison<T> compare)
     {
         var (low, high) = (0, sorted.Length - 1);
         while (low < high)

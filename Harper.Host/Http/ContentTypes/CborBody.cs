@@ -12,6 +12,9 @@ internal static class CborBody
     /// <summary>Nested tags count too. Containers have a lower bound of their own.</summary>
     private const int MaxDepth = 128;
 
+    /// <summary>The reader's default limit of 64 levels would come before the checks here, whose messages the other content types share.</summary>
+    private static readonly CborReaderOptions Options = new() { ConformanceMode = CborConformanceMode.Lax, MaxDepth = 2 * MaxDepth };
+
     /// <exception cref="OperationError">400: the body is not complete, is not CBOR, or has values that no record can hold.</exception>
     public static ReadOnlyMemory<byte> ToJson(ReadOnlyMemory<byte> body) => ToJson(body, exact: false);
 
@@ -19,7 +22,7 @@ internal static class CborBody
     public static ReadOnlyMemory<byte> ToJson(ReadOnlyMemory<byte> body, bool exact)
     {
         if (body.IsEmpty) throw OperationError.Bad("Unexpected end of CBOR data");
-        var reader = new CborReader(body, CborConformanceMode.Lax);
+        var reader = new CborReader(body, Options);
         using var json = new BodyAsJson(body.Length, exact);
         try
         {

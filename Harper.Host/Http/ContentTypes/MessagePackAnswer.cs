@@ -4,6 +4,7 @@ using System.Text.Json;
 using Harper.Core.Operations;
 using Harper.Core.Values;
 using MessagePack;
+using SerializerFoundation;
 
 namespace Harper.Host.Http.ContentTypes;
 
@@ -29,7 +30,7 @@ internal sealed class MessagePackAnswer(bool asSequence = false) : IAnswerForm
     {
         if (_count >= 0)
         {
-            var writer = new MessagePackWriter(output);
+            var writer = new BufferWriterWriteBuffer(output);
             writer.WriteArrayHeader(_count);
             writer.Flush();
         }
@@ -40,7 +41,7 @@ internal sealed class MessagePackAnswer(bool asSequence = false) : IAnswerForm
     {
         if (_count >= 0) _count++;
         var reader = JsonPieces.Reader(json);
-        var writer = new MessagePackWriter(_kept);
+        var writer = new BufferWriterWriteBuffer(_kept);
         do Write(ref reader, ref writer);
         while (reader.Read());
         writer.Flush();
@@ -54,7 +55,7 @@ internal sealed class MessagePackAnswer(bool asSequence = false) : IAnswerForm
             throw OperationError.Bad($"The answer is larger than {MaxKeptBytes >> 20} MiB, which MessagePack answers may have: ask with limit and offset, or for JSON or CBOR");
     }
 
-    private static void Write(ref Utf8JsonReader reader, ref MessagePackWriter writer)
+    private static void Write(ref Utf8JsonReader reader, ref BufferWriterWriteBuffer writer)
     {
         switch (reader.TokenType)
         {
@@ -73,13 +74,13 @@ internal sealed class MessagePackAnswer(bool asSequence = false) : IAnswerForm
                 writer.WriteString(JsonPieces.Text(ref reader));
                 break;
             case JsonTokenType.Number when JsonPieces.IsInteger(ref reader, out var integer):
-                writer.Write(integer);
+                writer.WriteInt64(integer);
                 break;
             case JsonTokenType.Number:
-                writer.Write(reader.GetDouble());
+                writer.WriteDouble(reader.GetDouble());
                 break;
             case JsonTokenType.True or JsonTokenType.False:
-                writer.Write(reader.TokenType == JsonTokenType.True);
+                writer.WriteBoolean(reader.TokenType == JsonTokenType.True);
                 break;
             default:
                 writer.WriteNil();
@@ -88,39 +89,45 @@ internal sealed class MessagePackAnswer(bool asSequence = false) : IAnswerForm
     }
 
     /// <summary>The library writes only the years of a <see cref="DateTime"/>, so far dates get the timestamp of 96 bits here.</summary>
-    private static void Timestamp(long milliseconds, ref MessagePackWriter writer)
+    private static void Timestamp(long milliseconds, ref BufferWriterWriteBuffer writer)
     {
         if (Math.Abs(milliseconds) < 6e13)
         {
-            writer.Write(DateTime.UnixEpoch.AddTicks(milliseconds * TimeSpan.TicksPerMillisecond));
+            writer.WriteTimestamp(DateTime.UnixEpoch.AddTicks(milliseconds * TimeSpan.TicksPerMillisecond));
             return;
         }
         var (bytes, rest) = (new byte[12], ((milliseconds % 1000) + 1000) % 1000);
         BinaryPrimitives.WriteUInt32BigEndian(bytes, (uint)rest * 1_000_000);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(4), (milliseconds - rest) / 1000);
-        writer.WriteExtensionFormat(new ExtensionResult(ReservedMessagePackExtensionTypeCode.DateTime, bytes));
+        Extension(ReservedMessagePackExtensionTypeCode.DateTime, bytes, ref writer);
     }
 
-    private static void Exact(ValueReader value, ref MessagePackWriter writer)
+    private static void Extension(sbyte type, scoped ReadOnlySpan<byte> data, ref BufferWriterWriteBuffer writer)
+    {
+        writer.WriteExtHeader(type, data.Length);
+        writer.WriteRaw(data);
+    }
+
+    private static void Exact(ValueReader value, ref BufferWriterWriteBuffer writer)
     {
         switch (value.Kind)
         {
             case ValueKind.Binary:
-                writer.Write(value.ReadBinary());
+                writer.WriteBinary(value.ReadBinary());
                 break;
             case ValueKind.Date when value.ReadDate() is var milliseconds && double.IsFinite(milliseconds):
                 Timestamp((long)milliseconds, ref writer);
                 break;
             case ValueKind.BigInteger when value.ReadBigInteger() is var integer:
-                if (!JsonPieces.FitsIn64Bits(integer)) writer.WriteExtensionFormat(new ExtensionResult(BigIntegerType, integer.ToByteArray(isBigEndian: true)));
-                else if (integer > long.MaxValue) writer.WriteUInt64((ulong)integer);
-                else writer.WriteInt64((long)integer);
+                if (!JsonPieces.FitsIn64Bits(integer)) Extension(BigIntegerType, integer.ToByteArray(isBigEndian: true), ref writer);
+                else if (integer > long.MaxValue) writer.WriteForcedUInt64((ulong)integer);
+                else writer.WriteForcedInt64((long)integer);
                 break;
             case ValueKind.Number:
-                writer.Write(value.ReadNumber());
+                writer.WriteDouble(value.ReadNumber());
                 break;
             default:
-                writer.WriteExtensionFormat(new ExtensionResult(UndefinedType, new byte[1]));
+                Extension(UndefinedType, [0], ref writer);
                 break;
         }
     }

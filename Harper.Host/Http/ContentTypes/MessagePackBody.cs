@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Numerics;
 using System.Text;
@@ -18,56 +17,51 @@ internal static class MessagePackBody
     /// <param name="exact">True if the whole body is a record: every value is kept exactly, even if JSON has no form for it.</param>
     public static ReadOnlyMemory<byte> ToJson(ReadOnlyMemory<byte> body, bool exact)
     {
-        if (body.IsEmpty) throw OperationError.Bad("Unexpected end of MessagePack data");
-        var reader = new MessagePackReader(body);
+        var reader = new MessagePackTokens(body.Span);
         using var json = new BodyAsJson(body.Length, exact);
         try
         {
             Value(ref reader, json);
         }
-        catch (EndOfStreamException)
+        catch (Exception error) when (error is OverflowException or InvalidOperationException or ArgumentException)
         {
-            throw OperationError.Bad("Unexpected end of MessagePack data");
+            throw reader.Invalid(error.Message);
         }
-        catch (Exception error) when (error is MessagePackSerializationException or OverflowException or InvalidOperationException or ArgumentException)
-        {
-            throw OperationError.Bad($"Request body is not valid MessagePack: {error.Message} (byte {reader.Consumed + 1})");
-        }
-        if (!reader.End) throw OperationError.Bad("Data read, but end of buffer not reached");
+        if (!reader.IsAtEnd) throw OperationError.Bad("Data read, but end of buffer not reached");
         return json.Finish();
     }
 
-    private static void Value(ref MessagePackReader reader, BodyAsJson json)
+    private static void Value(ref MessagePackTokens reader, BodyAsJson json)
     {
-        switch (reader.NextMessagePackType)
+        switch (reader.NextType)
         {
             case MessagePackType.Integer:
                 Integer(ref reader, json);
                 break;
             case MessagePackType.Float:
-                json.Float(reader.ReadDouble());
+                json.Float(reader.Double());
                 break;
             case MessagePackType.Boolean:
-                json.Boolean(reader.ReadBoolean());
+                json.Boolean(reader.Boolean());
                 break;
             case MessagePackType.Nil:
-                reader.ReadNil();
+                reader.Nil();
                 json.Null();
                 break;
             case MessagePackType.String:
-                json.Text(Bytes(reader.ReadStringSequence()));
+                json.Text(reader.Text());
                 break;
             case MessagePackType.Binary:
-                json.Binary(Bytes(reader.ReadBytes()));
+                json.Binary(reader.Binary());
                 break;
             case MessagePackType.Array:
                 json.BeginArray();
-                for (var left = reader.ReadArrayHeader(); left > 0; left--) Value(ref reader, json);
+                for (var left = reader.ArrayHeader(); left > 0; left--) Value(ref reader, json);
                 json.EndArray();
                 break;
             case MessagePackType.Map:
                 json.BeginObject();
-                for (var left = reader.ReadMapHeader(); left > 0; left--)
+                for (var left = reader.MapHeader(); left > 0; left--)
                 {
                     Name(ref reader, json);
                     Value(ref reader, json);
@@ -78,43 +72,40 @@ internal static class MessagePackBody
                 Extension(ref reader, json);
                 break;
             default:
-                throw OperationError.Bad($"Request body is not valid MessagePack: no value begins with 0x{reader.NextCode:x2} (byte {reader.Consumed + 1})");
+                throw reader.Invalid($"no value begins with 0x{reader.NextCode:x2}");
         }
     }
 
-    private static void Integer(ref MessagePackReader reader, BodyAsJson json)
+    private static void Integer(ref MessagePackTokens reader, BodyAsJson json)
     {
-        if (reader.NextCode == MessagePackCode.UInt64) json.Integer((BigInteger)reader.ReadUInt64());
-        else json.Integer(reader.ReadInt64());
+        if (reader.NextCode == MessagePackCode.UInt64) json.Integer((BigInteger)reader.UInt64());
+        else json.Integer(reader.Int64());
     }
 
-    private static void Name(ref MessagePackReader reader, BodyAsJson json)
+    private static void Name(ref MessagePackTokens reader, BodyAsJson json)
     {
-        if (reader.NextMessagePackType == MessagePackType.String) json.Name(Bytes(reader.ReadStringSequence()));
-        else if (reader.NextMessagePackType == MessagePackType.Integer) json.Name(Encoding.UTF8.GetBytes(reader.ReadInt64().ToString(CultureInfo.InvariantCulture)));
+        if (reader.NextType == MessagePackType.String) json.Name(reader.Text());
+        else if (reader.NextType == MessagePackType.Integer) json.Name(Encoding.UTF8.GetBytes(reader.Int64().ToString(CultureInfo.InvariantCulture)));
         else throw OperationError.Bad("The names in a MessagePack map must be texts");
     }
 
-    private static void Extension(ref MessagePackReader reader, BodyAsJson json)
+    private static void Extension(ref MessagePackTokens reader, BodyAsJson json)
     {
-        var header = reader.CreatePeekReader().ReadExtensionFormatHeader();
-        switch (header.TypeCode)
+        var type = reader.NextExtensionType();
+        switch (type)
         {
             case ReservedMessagePackExtensionTypeCode.DateTime:
-                json.Date(Math.Floor((reader.ReadDateTime() - DateTime.UnixEpoch).TotalMilliseconds));
+                json.Date(Math.Floor((reader.Timestamp() - DateTime.UnixEpoch).TotalMilliseconds));
                 break;
             case UndefinedType:
-                reader.ReadExtensionFormat();
+                reader.Extension();
                 json.Undefined();
                 break;
             case BigIntegerType:
-                json.Integer(new BigInteger(Bytes(reader.ReadExtensionFormat().Data), isBigEndian: true));
+                json.Integer(new BigInteger(reader.Extension(), isBigEndian: true));
                 break;
             default:
-                throw OperationError.Bad($"MessagePack extension {header.TypeCode} is not supported: send dates as timestamps, and no other extensions");
+                throw OperationError.Bad($"MessagePack extension {type} is not supported: send dates as timestamps, and no other extensions");
         }
     }
-
-    /// <summary>The bytes of a value. They are not copied, because the body is one piece.</summary>
-    private static ReadOnlySpan<byte> Bytes(ReadOnlySequence<byte>? sequence) => sequence is { } bytes ? bytes.IsSingleSegment ? bytes.FirstSpan : bytes.ToArray() : default;
 }

@@ -95,7 +95,7 @@ public class OrderedKeySpecs
     public void Values_of_different_types_should_sort_by_type()
     {
         string[] ascending = ["null", "false", "true", "-1e300", "-1", "0", "1e-300", "1", "12345678901234567890", "1e300", "\"\"", "\"\\u0000\"", "\"\\u001a\"", "\"a\"", "[\"a\",1]", "\"b\""];
-        var keys = ascending.Select(text => KeyCodec.FromJson(JsonDocument.Parse(text).RootElement, allowNull: true)).ToArray();
+        var keys = ascending.Select(text => KeyCodec.FromJson(JsonElement.Parse(text), allowNull: true)).ToArray();
         Assert.Equal(keys, keys.Order());
     }
 
@@ -183,7 +183,7 @@ public class OrderedKeySpecs
             else Assert.Throws<KeyFormatException>(() => KeyCodec.ToValue(bytes, value));
         }, iter: Iterations);
 
-    private static RecordKey Json(string text) => KeyCodec.FromJson(JsonDocument.Parse(text).RootElement);
+    private static RecordKey Json(string text) => KeyCodec.FromJson(JsonElement.Parse(text));
 
     private static byte[] BigKey(BigInteger number)
     {

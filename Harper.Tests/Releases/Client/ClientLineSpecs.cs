@@ -13,7 +13,7 @@ namespace Harper.Tests.Releases.Client;
 [StartsProcesses]
 public sealed class ClientLineSpecs
 {
-    private const string Runtime = """{"runtimeOptions": {"framework": {"name": "Microsoft.AspNetCore.App", "version": "10.0.0"}}}""";
+    private const string Runtime = """{"runtimeOptions": {"framework": {"name": "Microsoft.AspNetCore.App", "version": "11.0.0"}}}""";
 
     /// <summary>The first client ordered texts by the program's culture in these lines. Compiled again, they have the order of code points.</summary>
     private static readonly (string Line, string Result)[] Reordered =

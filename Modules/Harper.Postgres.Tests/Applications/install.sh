@@ -20,7 +20,7 @@ from_nuget() {
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
     <NuGetAudit>false</NuGetAudit>
     <TieredPGO>false</TieredPGO>
@@ -46,11 +46,11 @@ from_debian() {
 }
 
 case $name in
-  hangfire) command=(from_nuget Hangfire.PostgreSql=1.21.1 Hangfire.Core=1.8.25 Npgsql=10.0.3 Newtonsoft.Json=13.0.3);;
+  hangfire) command=(from_nuget Hangfire.PostgreSql=1.21.1 Hangfire.Core=1.8.25 Npgsql=11.0.0 Newtonsoft.Json=13.0.3);;
   marten) command=(from_nuget Marten=9.62.0);;
-  ef-shop) command=(from_nuget Npgsql.EntityFrameworkCore.PostgreSQL=10.0.3);;
+  ef-shop) command=(from_nuget Npgsql.EntityFrameworkCore.PostgreSQL=11.0.0);;
   django-shop) command=(from_conda django=5.2 psycopg python=3.12);;
-  quartz) command=(from_nuget Quartz=4.7.3 Npgsql=10.0.3);;
+  quartz) command=(from_nuget Quartz=4.7.3 Npgsql=11.0.0);;
   graphile-worker) command=(from_npm graphile-worker@0.16.6);;
   better-auth) command=(from_npm better-auth@1.7.29 pg@8);;
   pg-logical-replication) command=(from_npm pg-logical-replication@2.5 pg@8);;

@@ -22,20 +22,20 @@ if ! cmp -s "$here/identity.csx" "$folder/identity/built"; then
   cat >identity.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
     <Nullable>enable</Nullable>
     <RunAnalyzers>false</RunAnalyzers>
     <UseSharedCompilation>false</UseSharedCompilation>
   </PropertyGroup>
   <ItemGroup>
-    <PackageReference Include="Microsoft.AspNetCore.Identity.EntityFrameworkCore" Version="10.0.15" />
-    <PackageReference Include="Microsoft.EntityFrameworkCore.Design" Version="10.0.15" />
-    <PackageReference Include="Npgsql.EntityFrameworkCore.PostgreSQL" Version="10.0.3" />
+    <PackageReference Include="Microsoft.AspNetCore.Identity.EntityFrameworkCore" Version="11.0.1" />
+    <PackageReference Include="Microsoft.EntityFrameworkCore.Design" Version="11.0.1" />
+    <PackageReference Include="Npgsql.EntityFrameworkCore.PostgreSQL" Version="11.0.0" />
   </ItemGroup>
 </Project>
 END
-  [ -x "$folder/ef/dotnet-ef" ] || dotnet tool install --tool-path "$folder/ef" --version 10.0.15 dotnet-ef >&2
+  [ -x "$folder/ef/dotnet-ef" ] || dotnet tool install --tool-path "$folder/ef" --version 11.0.1 dotnet-ef >&2
   dotnet build --disable-build-servers >&2
   for context in Shop Library; do "$folder/ef/dotnet-ef" migrations add "First$context" --context $context --no-build >&2; done
   dotnet build --disable-build-servers --no-restore >&2

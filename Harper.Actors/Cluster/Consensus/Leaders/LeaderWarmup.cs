@@ -15,12 +15,12 @@ internal static class LeaderWarmup
     private static object? _gate;
 
     /// <summary>Never fails, and leaves the work running at the deadline.</summary>
-    public static Task RunAsync(IEnumerable<IAgreedMachine> machines, ILogger log)
+    public static async Task RunAsync(IEnumerable<IAgreedMachine> machines, ILogger log)
     {
         var types = RaftTypes().Concat(machines.SelectMany(machine => machine.LeaderTypes));
         var compiling = LazyInitializer.EnsureInitialized(ref _compiling, ref _gate, () =>
             Task.Factory.StartNew(() => Compile(types, log), default, TaskCreationOptions.LongRunning, TaskScheduler.Default));
-        return Task.WhenAny(compiling, Task.Delay(Deadline));
+        await compiling.WaitAsync(Deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public static IEnumerable<Type> RaftTypes()

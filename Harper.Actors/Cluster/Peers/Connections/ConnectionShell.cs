@@ -58,7 +58,7 @@ internal sealed class ConnectionShell(ConnectionServices services, NodeName peer
 
     private async Task CloseAsync(PeerClose close)
     {
-        await Task.WhenAny(Writer.Sent, Task.Delay(LastWords)).ConfigureAwait(false);
+        await Writer.Sent.WaitAsync(LastWords).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await socket.CloseAsync(close).ConfigureAwait(false);
     }
 }

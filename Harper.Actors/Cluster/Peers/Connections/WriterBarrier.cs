@@ -29,7 +29,7 @@ internal static class WriterBarrier
 
     public static async Task PassAsync(IDatabaseHandle database)
     {
-        var passed = database.CommitAsync(new CommitRequest.Positions([]));
-        await Task.WhenAny(passed, Task.Delay(Deadline)).ConfigureAwait(false);
+        Task passed = database.CommitAsync(new CommitRequest.Positions([]));
+        await passed.WaitAsync(Deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }
