@@ -64,7 +64,10 @@ internal sealed class SqlNumbers(SqlReader reader)
         (_, _, var number) when Narrows(value.Type, cast.Type) => Fitted(number, cast),
         ( >= TypeCode.Int32, TypeCode.Single, var number) => AsFloat($"CAST({number} AS DOUBLE)", Greatest(cast.Operand)),
         (TypeCode.Int64 or TypeCode.UInt64 or TypeCode.Single, TypeCode.Double, var number) => $"CAST({number} AS DOUBLE)",
-        // C# keeps 7 digits of a float, and 15 of a double.
+        // Since .NET 11, the cast keeps the exact binary value, which has the node's digits only for a whole number.
+        ((TypeCode.Single or TypeCode.Double) and var from, TypeCode.Decimal, _) when Environment.Version.Major >= 11 =>
+            Unless($"{Repeated(value.Sql)} <> TRUNC({value.Sql}) OR ABS({value.Sql}) >= {Whole(from == TypeCode.Single ? 1e7m : 1e15m)}", value.Sql),
+        // Before, it kept 7 digits of a float, and 15 of a double.
         ((TypeCode.Single or TypeCode.Double) and var from, TypeCode.Decimal, _) =>
             Unless($"LEN(REPLACE(CONCAT(ABS({value.Sql})), '.', '')) > {Whole(from == TypeCode.Single ? 7 : 15)}", value.Sql),
         _ => null,

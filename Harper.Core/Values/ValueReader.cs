@@ -104,7 +104,7 @@ public ref partial struct ValueReader
             case Token.Int64: return BinaryPrimitives.ReadInt64BigEndian(Take(8));
             default:
                 _position--;
-                return (double)ReadBigInteger();
+                return Json.JsonNumber.Truncated(ReadBigInteger());
         }
     }
 

@@ -52,7 +52,7 @@ public sealed class PropertyTypeSpecs(ClientNode node)
             await BothAsync(true, () => (Half)Fraction(), bound => row => row.Value > bound);
             await BothAsync(true, () => (float)Fraction(), bound => row => row.Value >= bound, bound => row => !(row.Value < bound));
             await BothAsync(true, () => Fraction() * Pick(1, 1e-9, 1e25), bound => row => row.Value <= bound, bound => row => row.Value >= bound);
-            await BothAsync(true, () => (decimal)Fraction(), bound => row => row.Value > bound, bound => row => row.Value == bound);
+            await BothAsync(true, () => Math.Round((decimal)Fraction(), 2), bound => row => row.Value > bound, bound => row => row.Value == bound);
             await BothAsync(true, () => new Guid(_random.GetItems<byte>([0, 9, 10, 127, 128, 255], 16)), bound => row => row.Value > bound);
             await BothAsync(true, Time, bound => row => row.Value < bound, bound => row => row.Value >= bound);
             await CompareAsync<Row<DateTime>, DateTime>(

@@ -31,7 +31,8 @@ internal static class SqlValue
     /// <summary>Null for the results of such as a division by zero. Adding zero turns minus zero into zero.</summary>
     public static object? Of(double? number) => number is { } known && double.IsFinite(known) ? known + 0d : null;
 
-    public static object? Whole(BigInteger whole) => Math.Abs((double)whole) is >= JsonNumber.FirstInexact and < 1e300 ? whole : Of((double)whole);
+    public static object? Whole(BigInteger whole) =>
+        JsonNumber.Truncated(whole) is var number && Math.Abs(number) is >= JsonNumber.FirstInexact and < 1e300 ? whole : Of(number);
 
     public static bool? Truth(object? value) => value switch
     {
@@ -54,7 +55,8 @@ internal static class SqlValue
         _ => null,
     };
 
-    public static double? Number(object? value) => Numeric(value) switch { double number => number, BigInteger whole => (double)whole, _ => null };
+    public static double? Number(object? value) =>
+        Numeric(value) switch { double number => number, BigInteger whole => JsonNumber.Truncated(whole), _ => null };
 
     /// <summary>The text that JSON shows, without the quotes around a single value.</summary>
     public static string? Text(object? value) => value switch

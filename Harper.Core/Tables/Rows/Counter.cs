@@ -231,7 +231,8 @@ public static class Counter
         {
             var exact = (big ?? Exact(sum)) + Exact(amount);
             var staysFloat = exact is null || (big is null && Math.Max(Math.Abs(sum), Math.Abs(amount)) > FirstInexact && Exact(sum + amount) == exact);
-            (sum, big) = staysFloat ? (sum + amount, null) : ((double)exact!, BigInteger.Abs(exact.Value) >= FirstInexact ? exact : null);
+            if (staysFloat) (sum, big) = (sum + amount, null);
+            else (sum, big) = (JsonNumber.Truncated(exact!.Value), BigInteger.Abs(exact.Value) >= FirstInexact ? exact : null);
         }
 
         if (big is not { } whole || BigInteger.Abs(whole) < FirstInexact) return EncodeNumber(sum);

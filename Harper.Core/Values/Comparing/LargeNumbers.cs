@@ -85,7 +85,8 @@ internal static class LargeNumbers
         var reader = new ValueReader(number);
         if (reader.Kind != ValueKind.BigInteger) return [];
         var whole = reader.ReadBigInteger();
-        double[] floats = whole >= long.MinValue && whole <= ulong.MaxValue ? [JsonNumber.Nearest(whole)] : [JsonNumber.Nearest(whole), (double)whole];
+        var nearest = JsonNumber.Nearest(whole);
+        double[] floats = whole >= long.MinValue && whole <= ulong.MaxValue ? [nearest] : [nearest, JsonNumber.Truncated(whole)];
         var rounded = floats.Where(double.IsFinite).Select(one => new Candidate(EncodedValue.Of(one), IsAmbiguous: !IsOnlyFor(one, whole)));
         return Ascending([.. rounded, new(EncodedValue.Of(whole))]);
     }

@@ -75,8 +75,18 @@ internal static class JsonNumber
         return text.Contains((byte)'e') || IsTold(text);
     }
 
-    /// <summary>Parses the digits, like the numbers of clients: a cast would cut the number instead of rounding it.</summary>
-    public static double Nearest(BigInteger whole) => double.Parse(whole.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+    /// <summary>Rounds like the numbers of clients.</summary>
+    public static double Nearest(BigInteger whole) => (double)whole;
+
+    /// <summary>
+    /// Rounds toward zero, as a cast did before .NET 11. Stored values, index entries and the sums of counters depend on it, so every release must agree.
+    /// </summary>
+    internal static double Truncated(BigInteger whole)
+    {
+        var magnitude = BigInteger.Abs(whole);
+        var droppedBits = (int)Math.Max(0, magnitude.GetBitLength() - 53);
+        return whole.Sign * Math.ScaleB((double)(magnitude >> droppedBits), droppedBits);
+    }
 
     /// <summary>The whole number beyond 2^53 that a float64 is shown as: 1e23 gives a 1 with 23 zeros.</summary>
     public static BigInteger ShownDigits(double number) =>

@@ -88,7 +88,7 @@ internal static class OrderedNumber
     /// <summary>The greatest double that is not above the number; null when the number is outside the range of doubles.</summary>
     public static double? Floor(BigInteger number)
     {
-        var floor = (double)number;
+        var floor = Json.JsonNumber.Truncated(number);
         // Up to 2^53 every integer is a double. The loops below must not run there: they step from double to double, and very many lie between two small
         // integers.
         if (BigInteger.Abs(number) <= 1L << 53) return floor;

@@ -47,7 +47,8 @@ internal sealed partial class IntervalParser(string text)
     private static decimal IsoQuantity(string digits)
     {
         var number = double.Parse(digits, CultureInfo.InvariantCulture);
-        return checked((long)number) + (decimal)(number % 1);
+        var fraction = (number % 1).ToString("G15", CultureInfo.InvariantCulture);
+        return checked((long)number) + decimal.Parse(fraction, NumberStyles.Float, CultureInfo.InvariantCulture);
     }
 
     private static string[] Captures(Match match, string group) => [.. match.Groups[group].Captures.Select(capture => capture.Value)];

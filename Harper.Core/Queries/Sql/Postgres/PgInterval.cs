@@ -53,10 +53,13 @@ internal sealed class PgInterval(int months, int days, long micros) : PgValue
     public PgInterval Scaled(Func<double, double> scale)
     {
         var (allMonths, allDays) = (scale(months), scale(days));
-        var moreDays = Math.Round(allMonths % 1 * 30, 6);
-        var seconds = Math.Round(((allDays % 1) + (moreDays % 1)) * 86_400, 6);
+        var moreDays = ToSixPlaces(allMonths % 1 * 30);
+        var seconds = ToSixPlaces(((allDays % 1) + (moreDays % 1)) * 86_400);
         return checked(new(
             (int)allMonths, (int)allDays + (int)moreDays + (int)(seconds / 86_400), (long)Math.Round(scale(micros) + (seconds % 86_400 * Second))));
+
+        // PostgreSQL rounds the scaled value, which differs from rounding the exact one.
+        static double ToSixPlaces(double number) => Math.Round(number * 1e6) / 1e6;
     }
 
     public override int CompareTo(PgValue other) => other is PgInterval its ? Length.CompareTo(its.Length) : 1;

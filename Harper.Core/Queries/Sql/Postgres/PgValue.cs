@@ -48,7 +48,7 @@ internal abstract class PgValue
     public static double Float(object value) => value switch
     {
         double number => number,
-        BigInteger whole => (double)whole,
+        BigInteger whole => Json.JsonNumber.Truncated(whole),
         PgNonFinite => throw PgError.Endless(),
         _ => throw Misfit(value, "a number"),
     };
