@@ -304,10 +304,13 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         _lastError = reason;
         var isStalled = reason == ReceivingDeadlines.NoProgress;
         if (isStalled || code == PeerClose.Abnormal) _link.Resume.Interruptions = _link.Resume.Interruptions.After(PeerLink.NowMs, reason, isStalled);
+
+        // The writer still commits what it has received. If a link breaks faster than a busy writer responds, the reconnect delay must not grow.
+        var madeProgress = _state.MadeProgress || (kind == ConnectionEndKind.Lost && _state.PendingBytes > 0);
         _state = _state.Cut();
         _shell.Close(code, reason);
         Context.Parent.Tell(new ConnectionProtocol.Ended(
-            Status() with { Connected = false, State = "closed" }, new ConnectionEnd(kind, code, reason, _state.MadeProgress) { Handover = V5Handover.Of(_state) }));
+            Status() with { Connected = false, State = "closed" }, new ConnectionEnd(kind, code, reason, madeProgress) { Handover = V5Handover.Of(_state) }));
         Context.Stop(Self);
     }
 
