@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -127,8 +128,9 @@ internal sealed class HttpCall(
         {
             return await ReadAsync(node, await sending.ConfigureAwait(false), silence.Token).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or OperationCanceledException)
         {
+            // HttpClient does not wrap the error of a connection that is reset as soon as it is accepted.
             cancellation.ThrowIfCancellationRequested();
             node.IsDown = true;
             var reason = hangs ? "it is silent"

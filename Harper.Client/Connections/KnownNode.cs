@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Harper.Client;
 
@@ -74,7 +75,7 @@ internal sealed class KnownNode(Uri url, Lazy<HttpClient> probes, TimeSpan silen
             using var answer = await probes.Value.GetAsync(Below(url, path), HttpCompletionOption.ResponseHeadersRead, deadline.Token).ConfigureAwait(false);
             return answer.StatusCode;
         }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or OperationCanceledException or ObjectDisposedException)
         {
             return failure is OperationCanceledException ? HttpStatusCode.RequestTimeout : null;
         }

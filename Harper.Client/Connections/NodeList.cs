@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Harper.Client;
@@ -74,7 +75,7 @@ internal sealed class NodeList(KnownNode[] given, Func<Uri, KnownNode> nodeAt, F
             _all = [.. _given.Append(from).Concat(learned).Concat(silent).DistinctBy(node => node.Url)];
             trust.Report(urls);
         }
-        catch (Exception failure) when (failure is HarperException or HttpRequestException or OperationCanceledException
+        catch (Exception failure) when (failure is HarperException or HttpRequestException or SocketException or OperationCanceledException
             or JsonException or KeyNotFoundException or InvalidOperationException)
         {
             // The client goes on with the nodes that it knows. A role that may not ask will not be allowed in a moment either.

@@ -269,6 +269,70 @@ public static class ProgramOperators
         CancellationToken cancellationToken = default) =>
         AsyncEnumerable.FirstOrDefaultAsync<TSource>(source.Fetched(), defaultValue, cancellationToken);
 
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<(TOuter? Outer, TInner? Inner)> FullJoin<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, CancellationToken, ValueTask<TKey>> outerKeySelector,
+        Func<TInner, CancellationToken, ValueTask<TKey>> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.FullJoin<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<(TOuter? Outer, TInner? Inner)> FullJoin<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, TKey> outerKeySelector,
+        Func<TInner, TKey> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.FullJoin<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
+
+#if NET11_0_OR_GREATER
+    public static INodeQuery<TResult> FullJoin<TOuter, TInner, TKey, TResult>(
+        this INodeQuery<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, CancellationToken, ValueTask<TKey>> outerKeySelector,
+        Func<TInner, CancellationToken, ValueTask<TKey>> innerKeySelector,
+        Func<TOuter?, TInner?, CancellationToken, ValueTask<TResult>> resultSelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.FullJoin<TOuter, TInner, TKey, TResult>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, resultSelector, comparer).Step();
+#endif
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<TResult> FullJoin<TOuter, TInner, TKey, TResult>(
+        this IQuery<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, CancellationToken, ValueTask<TKey>> outerKeySelector,
+        Func<TInner, CancellationToken, ValueTask<TKey>> innerKeySelector,
+        Func<TOuter?, TInner?, CancellationToken, ValueTask<TResult>> resultSelector,
+        IEqualityComparer<TKey>? comparer = default) where TOuter : class =>
+        AsyncEnumerable.FullJoin<TOuter, TInner, TKey, TResult>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, resultSelector, comparer);
+#endif
+
+#if NET11_0_OR_GREATER
+    public static INodeQuery<TResult> FullJoin<TOuter, TInner, TKey, TResult>(
+        this INodeQuery<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, TKey> outerKeySelector,
+        Func<TInner, TKey> innerKeySelector,
+        Func<TOuter?, TInner?, TResult> resultSelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.FullJoin<TOuter, TInner, TKey, TResult>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, resultSelector, comparer).Step();
+#endif
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<TResult> FullJoin<TOuter, TInner, TKey, TResult>(
+        this IQuery<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, TKey> outerKeySelector,
+        Func<TInner, TKey> innerKeySelector,
+        Func<TOuter?, TInner?, TResult> resultSelector,
+        IEqualityComparer<TKey>? comparer = default) where TOuter : class =>
+        AsyncEnumerable.FullJoin<TOuter, TInner, TKey, TResult>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, resultSelector, comparer);
+#endif
+
     public static IAsyncEnumerable<IGrouping<TKey, TSource>> GroupBy<TSource, TKey>(
         this INodeSequence<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
@@ -341,6 +405,26 @@ public static class ProgramOperators
         Func<TKey, IEnumerable<TElement>, TResult> resultSelector,
         IEqualityComparer<TKey>? comparer = default) where TSource : class =>
         AsyncEnumerable.GroupBy<TSource, TKey, TElement, TResult>(source.Fetched(), keySelector, elementSelector, resultSelector, comparer);
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<IGrouping<TOuter, TInner>> GroupJoin<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, CancellationToken, ValueTask<TKey>> outerKeySelector,
+        Func<TInner, CancellationToken, ValueTask<TKey>> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.GroupJoin<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<IGrouping<TOuter, TInner>> GroupJoin<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, TKey> outerKeySelector,
+        Func<TInner, TKey> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.GroupJoin<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
 
     public static INodeQuery<TResult> GroupJoin<TOuter, TInner, TKey, TResult>(
         this INodeQuery<TOuter> outer,
@@ -422,6 +506,26 @@ public static class ProgramOperators
         IEqualityComparer<TSource>? comparer = default) where TSource : class =>
         AsyncEnumerable.Intersect<TSource>(first.Fetched(), second, comparer);
 
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<(TOuter Outer, TInner Inner)> Join<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, CancellationToken, ValueTask<TKey>> outerKeySelector,
+        Func<TInner, CancellationToken, ValueTask<TKey>> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.Join<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<(TOuter Outer, TInner Inner)> Join<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, TKey> outerKeySelector,
+        Func<TInner, TKey> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.Join<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
+
     public static INodeQuery<TResult> Join<TOuter, TInner, TKey, TResult>(
         this INodeQuery<TOuter> outer,
         IAsyncEnumerable<TInner> inner,
@@ -489,6 +593,26 @@ public static class ProgramOperators
         TSource defaultValue,
         CancellationToken cancellationToken = default) =>
         AsyncEnumerable.LastOrDefaultAsync<TSource>(source.Fetched(), defaultValue, cancellationToken);
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<(TOuter Outer, TInner? Inner)> LeftJoin<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, CancellationToken, ValueTask<TKey>> outerKeySelector,
+        Func<TInner, CancellationToken, ValueTask<TKey>> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.LeftJoin<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<(TOuter Outer, TInner? Inner)> LeftJoin<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, TKey> outerKeySelector,
+        Func<TInner, TKey> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.LeftJoin<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
 
     public static INodeQuery<TResult> LeftJoin<TOuter, TInner, TKey, TResult>(
         this INodeQuery<TOuter> outer,
@@ -615,6 +739,26 @@ public static class ProgramOperators
     public static IAsyncEnumerable<TSource> Reverse<TSource>(
         this IQuery<TSource> source) where TSource : class =>
         AsyncEnumerable.Reverse<TSource>(source.Fetched());
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<(TOuter? Outer, TInner Inner)> RightJoin<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, CancellationToken, ValueTask<TKey>> outerKeySelector,
+        Func<TInner, CancellationToken, ValueTask<TKey>> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.RightJoin<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
+
+#if NET11_0_OR_GREATER
+    public static IAsyncEnumerable<(TOuter? Outer, TInner Inner)> RightJoin<TOuter, TInner, TKey>(
+        this INodeSequence<TOuter> outer,
+        IAsyncEnumerable<TInner> inner,
+        Func<TOuter, TKey> outerKeySelector,
+        Func<TInner, TKey> innerKeySelector,
+        IEqualityComparer<TKey>? comparer = default) =>
+        AsyncEnumerable.RightJoin<TOuter, TInner, TKey>(outer.Fetched(), inner, outerKeySelector, innerKeySelector, comparer);
+#endif
 
     public static INodeQuery<TResult> RightJoin<TOuter, TInner, TKey, TResult>(
         this INodeQuery<TOuter> outer,

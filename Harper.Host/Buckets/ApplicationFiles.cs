@@ -18,7 +18,7 @@ internal sealed class ApplicationFiles(ComponentStore store) : IApplicationFiles
 
     public async Task PackAsync(Stream to, CancellationToken cancellation)
     {
-        var archive = new TarWriter(to, leaveOpen: true);
+        var archive = new TarWriter(to, new TarWriterOptions { HardLinkMode = TarHardLinkMode.CopyContents }, leaveOpen: true);
         await using var closing = archive.ConfigureAwait(false);
         foreach (var name in Running)
             foreach (var (path, file) in FileTree.Of(store.CopyOf(name) ?? throw new IOException($"'{name}' is being deployed")).Files)

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -73,7 +74,7 @@ internal sealed class S3Connection : HttpClientFactory, IDisposable
             var code = string.IsNullOrEmpty(refused.ErrorCode) ? "" : $" ({refused.ErrorCode})";
             throw OperationError.Bad($"{_place} cannot be reached as asked: {reason}{code}{RemedyOf(refused.ErrorCode)}");
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or AmazonClientException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or AmazonClientException)
         {
             throw OperationError.Bad($"{_place} cannot be reached: {(failure.InnerException ?? failure).Message}");
         }

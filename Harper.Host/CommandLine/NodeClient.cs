@@ -81,7 +81,7 @@ internal sealed class NodeClient : IDisposable
             await answer.Content.CopyToAsync(counted, cancellation).ConfigureAwait(false);
             return answer.Headers.NonValidated.TryGetValues(FileAnswer.NotesHeader, out var notes) ? Parse(notes.ToString()).Texts() : [];
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException)
         {
             throw new CommandFailure($"{_where} did not send all of it: {failure.InnerException?.Message ?? failure.Message}");
         }
@@ -132,11 +132,11 @@ internal sealed class NodeClient : IDisposable
         {
             throw new CommandFailure($"{_where} cannot be reached: {failure.InnerException?.Message ?? failure.Message}");
         }
-        catch (HttpRequestException failure) when (failure.InnerException is CommandFailure rejection)
+        catch (HttpRequestException failure) when (failure.GetBaseException() is CommandFailure rejection)
         {
             throw new CommandFailure($"{_where} cannot be reached: {rejection.Message}");
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException)
         {
             // The socket that a killed node left behind refuses connections. For one that was removed a moment ago, the runtime reports an address that cannot
             // be assigned.

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Harper.Actors.Certificates.X509;
 using Harper.Actors.Membership;
 using Harper.Core.Identity;
@@ -60,7 +61,8 @@ internal sealed class Seeds(IReadOnlyList<NodeName> names, bool wasMember, strin
             return status == 200 ? new JoinAttempt(member.Value)
                 : Failed($"{member} did not let this node in: {message}", JoinPatience.Of(status, message) == TimeSpan.Zero);
         }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception failure)
+            when (failure is HttpRequestException or SocketException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             return Failed($"{member} is busy or silent", isRefused: false);
         }
@@ -84,7 +86,8 @@ internal sealed class Seeds(IReadOnlyList<NodeName> names, bool wasMember, strin
                 ? SeedState.Outdated
                 : Bootstrap.StateOf(await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false));
         }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception failure)
+            when (failure is HttpRequestException or SocketException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             return SeedState.Silent;
         }

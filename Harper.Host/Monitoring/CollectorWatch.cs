@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Monitoring;
@@ -23,9 +24,9 @@ internal sealed class CollectorWatch(string signal, ILogger log) : DelegatingHan
             else Fail($"it answers {(int)answer.StatusCode}");
             return answer;
         }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or OperationCanceledException)
         {
-            Fail(failure is HttpRequestException ? failure.Message : "it does not answer in time");
+            Fail(failure is OperationCanceledException ? "it does not answer in time" : failure.Message);
             throw;
         }
     }

@@ -31,9 +31,9 @@ internal sealed record Compiler
 
     private static readonly Lazy<ISourceGenerator[]> Generators = new(() =>
     [
-        Generator("Microsoft.NETCore.App.Ref", "System.Text.Json.SourceGeneration", "JsonSourceGenerator"),
-        Generator("Microsoft.NETCore.App.Ref", "System.Text.RegularExpressions.Generator", "RegexGenerator"),
-        Generator("Microsoft.AspNetCore.App.Ref", "Microsoft.Extensions.Logging.Generators", "LoggerMessageGenerator"),
+        Generator("System.Text.Json.SourceGeneration", "JsonSourceGenerator"),
+        Generator("System.Text.RegularExpressions.Generator", "RegexGenerator"),
+        Generator("Microsoft.Extensions.Logging.Generators", "LoggerMessageGenerator"),
     ]);
 
     public static byte[] TodaysClient { get; } = File.ReadAllBytes(typeof(HarperClient).Assembly.Location);
@@ -83,9 +83,9 @@ internal sealed record Compiler
         return image.ToArray();
     }
 
-    private static ISourceGenerator Generator(string framework, string library, string name)
+    private static ISourceGenerator Generator(string library, string name)
     {
-        var pack = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "packs", framework);
+        var pack = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "packs", "Microsoft.NETCore.App.Ref");
         var file = Path.Combine(Directory.GetDirectories(pack, $"{Environment.Version.Major}.*").Max()!, "analyzers", "dotnet", "cs", library + ".dll");
         return ((IIncrementalGenerator)Activator.CreateInstance(Assembly.LoadFrom(file).GetType($"{library}.{name}", throwOnError: true)!)!)
             .AsSourceGenerator();

@@ -80,12 +80,16 @@ internal static partial class ProgramOperatorSource
         // An ordered sequence stays one of ours, so that a ThenBy of the framework orders texts in the same way.
         var isOurs = queried is not null || method.ReturnType.Name == "IOrderedAsyncEnumerable";
         var result = queried is null ? method.ReturnType.ToDisplayString(Short) : $"INodeQuery<{queried.ToDisplayString(Short)}>";
-        return $"""
+        var text = $"""
                 public static {result} {method.Name}{generics}(
                     {string.Join(",\n        ", parameters)}){string.Concat(constraints)} =>
                     {call}{(isOurs ? ".Step()" : "")};
 
             """;
+
+        // The package for .NET 8 has no full join, and no join without a selector.
+        var isNew = method.Name == "FullJoin" || (method.Name.EndsWith("Join", StringComparison.Ordinal) && others.All(one => one.Name != "resultSelector"));
+        return isNew ? $"#if NET11_0_OR_GREATER\n{text}#endif\n" : text;
     }
 
     [GeneratedRegex(@"^[^(`]*(``\d)?\([\w.]+")]

@@ -36,7 +36,7 @@ public sealed class V5PeerSpecs : ScriptedPeerSpecBase
         var id = new byte[] { 0xA2, (byte)'s', (byte)'7' };
         await peer.SendAsync(new ControlFrame.SubscriptionRequest([new SubscriptionEntry(new NodeName(A), 0)], [new NodeName(V5)], id));
         await peer.UntilAsync(() => peer.Frames.OfType<ControlFrame.CopyComplete>().Any());
-        Assert.Equal(id, peer.Heard<ControlFrame.DbSchema>().SetupRequestId.ToArray());
+        Assert.Contains(peer.Frames.OfType<ControlFrame.DbSchema>(), schema => schema.SetupRequestId.Span.SequenceEqual(id));
         var start = peer.Heard<ControlFrame.CopyStart>();
         Assert.Equal(start.StartTime, peer.Position);
         Assert.NotEqual(1, start.OrderVersion);

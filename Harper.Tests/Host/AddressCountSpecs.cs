@@ -83,7 +83,9 @@ public sealed class AddressCountSpecs
         await using var node = await SecuredNode.StartAsync(address, ("HTTP_PORT", $"{address}:9926"), ("HTTP_MAXCONNECTIONS", "4"));
         using HttpClient first = new(), second = new(), third = new();
         foreach (var client in new[] { first, second }) Assert.Equal("{}", await AskAsync(client));
-        await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(third));
+
+        // HttpClient does not wrap the error if the reset arrives before it has read the server's address.
+        Assert.True(await Record.ExceptionAsync(() => AskAsync(third)) is HttpRequestException or SocketException);
 
         Task<string> AskAsync(HttpClient client) =>
             client.GetStringAsync($"http://{address}:9926/.well-known/harper-sign-in", TestContext.Current.CancellationToken);

@@ -174,7 +174,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     }
 
     /// <summary>The analyzers of the build stand for the trimmer in the usual run, which only looks at the package.</summary>
-    [Theory, InlineData("8"), InlineData("10")]
+    [Theory, InlineData("8"), InlineData("11")]
     public async Task The_client_should_be_marked_as_trimmable(string version)
     {
         using var package = ZipFile.OpenRead(Path.Combine(packages.Feed, $"Harper.Client.{Harper.Host.Version.Text}.nupkg"));
@@ -186,7 +186,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     public Task The_client_should_serve_a_trimmed_program() => RunWithoutReflectionAsync("8", "PublishTrimmed");
 
     [LongRunFact]
-    public Task The_client_should_serve_a_native_program() => RunWithoutReflectionAsync("10", "PublishAot");
+    public Task The_client_should_serve_a_native_program() => RunWithoutReflectionAsync("11", "PublishAot");
 
     private async Task RunWithoutReflectionAsync(string version, string mode)
     {

@@ -68,7 +68,9 @@ internal sealed class ListServer : IDisposable
             var buffer = new byte[8192];
             var length = await stream.ReadAsync(buffer, ended);
             var head = Encoding.ASCII.GetString(buffer, 0, length);
-            var path = head.Split(' ')[1];
+
+            // The AWS SDK names its operation in the query, which servers ignore.
+            var path = head.Split(' ')[1].Split("?x-id=")[0];
             Heads.Enqueue(head);
             Asked.Enqueue(path);
             await (_paths.TryGetValue(path, out var answer) ? answer : Missing)(stream, ended);

@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text.Json;
 using Harper.Core.Operations;
 using Harper.Core.Outside;
@@ -87,7 +88,7 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
             var head = JsonSerializer.SerializeToUtf8Bytes(new { status = (int)answer.StatusCode, statusText = answer.ReasonPhrase, headers = named });
             return (byte[])[.. head, (byte)'\n', .. plain];
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or InvalidDataException or OperationCanceledException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or InvalidDataException or OperationCanceledException)
         {
             throw Failed(url, failure is OperationCanceledException ? "no answer within javascript.timeout" : (failure.InnerException ?? failure).Message);
         }

@@ -33,7 +33,7 @@ public static class BackupArchive
     internal static async Task WriteSavedAsync(IEnumerable<SavedDatabase> databases, Stream to, CancellationToken cancellation)
     {
         var written = new List<DatabaseName>();
-        var archive = new TarWriter(to, leaveOpen: true);
+        var archive = new TarWriter(to, new TarWriterOptions { HardLinkMode = TarHardLinkMode.CopyContents }, leaveOpen: true);
         await using (archive.ConfigureAwait(false))
         {
             foreach (var database in databases)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
@@ -45,7 +46,7 @@ internal static class JoinAuthority
                 $"{member} does not have the authority that the token names, so it was told nothing. Another node answers there, or its certificates "
                 + "have changed since: 'harper token' gives a new one");
         }
-        catch (HttpRequestException failure)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException)
         {
             throw new OperationError(500, $"{member} cannot be reached: {failure.GetBaseException().Message}");
         }
