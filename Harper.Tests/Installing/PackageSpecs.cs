@@ -193,7 +193,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
         await using var node = await SecuredNode.StartAsync("127.17.3.10");
         var output = await RunProgramAsync(
             "package", "Harper.Client", Program("TrimmedProgram.txt"),
-            """<PackageReference Include="Microsoft.Extensions.DependencyInjection" Version="11.0.0" />""",
+            $"""<PackageReference Include="Microsoft.Extensions.DependencyInjection" Version="{(version == "8" ? 10 : 11)}.0.0" />""",
             $"<TargetFramework>net{version}.0</TargetFramework><{mode}>true</{mode}><Nullable>enable</Nullable><TrimmerSingleWarn>false</TrimmerSingleWarn>",
             $"dotnet publish --use-current-runtime -warnaserror -o out; ls -l out/program; out/program http://127.17.3.10:9925 '{SecuredNode.Password}'");
         Assert.Contains($".NET {version}: 5, 1, Rex5, 0.3, Total {{ IsOld = False, Count = 2 }}, Small, 5, Rex, number, 1", output);
@@ -217,7 +217,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
             run() { env PATH="$PWD/path" DOCKER_HOST="unix://$PWD/none" Parameters__harper-password='a b;c=1234' dotnet out/program.dll "$@"; }
             mkdir -p kept/harper-1; printf 'node:\n  hostname: 2000.localhost\n' > kept/harper-1/harper-config.yaml
             run; run network=127.17.4; run folder="$PWD/kept"; run folder="$PWD/kept"
-            """, sdk: "Aspire.AppHost.Sdk/17.0.3");
+            """, sdk: "Aspire.AppHost.Sdk/17.0.0");
         Assert.Equal([1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2], output.Split('\n').Where(line => line.Contains(" has dogs: ")).Select(line => line[^1] - '0'));
         Assert.All(["harper-3 at http://127.17.4.3:9925 ", "harper-3 at http://127.0.0.1:"], place => Assert.Contains(place, output));
         Assert.Equal(6, output.Split('\n').Count(line => line.Contains(":9925 has dogs: ")));

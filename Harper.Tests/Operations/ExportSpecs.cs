@@ -110,7 +110,9 @@ public sealed class ExportSpecs : IAsyncDisposable
     /// <summary>What Amazon's server does and the one above does not: it is busy, and credentials end.</summary>
     [Theory]
     [InlineData("503 Slow Down", "SlowDown", 6, "The server was busy 6 times: try again later")]
-    [InlineData("400 Bad Request", "ExpiredToken", 1, "The credentials have expired: call again with new ones")]
+    [InlineData("403 Forbidden", "InvalidAccessKeyId", 1, "Check aws_access_key_id and aws_secret_access_key")]
+    // The SDK retries this error for every kind of credentials.
+    [InlineData("400 Bad Request", "ExpiredToken", 6, "The credentials have expired: call again with new ones")]
     public async Task A_server_that_refuses_should_be_asked_again_where_that_helps(string status, string code, int times, string expected)
     {
         using var server = new ListServer("127.0.81.2");
