@@ -84,7 +84,8 @@ public sealed class ContentTypeSpecs
     public void No_bytes_should_break_the_readers()
     {
         var random = new Random(7);
-        var whole = MessagePackSerializer.Serialize(new Dictionary<string, object?> { ["records"] = new object?[] { 1, "text", -1.5, null, true, DateTime.UnixEpoch, new byte[] { 9 } } });
+        object?[] values = [1, "text", -1.5, null, true, DateTime.UnixEpoch, new byte[] { 9 }];
+        var whole = MessagePackSerializer.Serialize(new Dictionary<string, object?> { ["records"] = values });
         for (var round = 0; round < 20_000; round++)
         {
             var bytes = new byte[random.Next(1, 40)];

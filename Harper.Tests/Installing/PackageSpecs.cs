@@ -211,8 +211,10 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     public async Task An_app_host_should_start_a_cluster_of_three()
     {
         // The orchestrator looks for a container engine, which it does not need and must not find.
-        var output = await RunProgramAsync("package", "Harper.Aspire.Hosting", Program("AppHostProgram.txt"), "", "<NoWarn>ASPIRE010</NoWarn>", """
-            dotnet build -o out; mkdir path; ln -s "$(command -v dotnet)" path
+        var output = await RunProgramAsync("package", "Harper.Aspire.Hosting", Program("AppHostProgram.txt"), "", "<NoWarn>ASPIRE012</NoWarn>", """
+            export ASPIRE_CLI_TELEMETRY_OPTOUT=true ASPIRE_HOME=$PWD/home
+            dotnet tool install Aspire.Cli --version 17.0.0 --tool-path cli
+            PATH=$PATH:$PWD/cli dotnet build -o out; mkdir path; ln -s "$(command -v dotnet)" path
             export ASPIRE_VERSION_CHECK_DISABLED=true
             run() { env PATH="$PWD/path" DOCKER_HOST="unix://$PWD/none" Parameters__harper-password='a b;c=1234' dotnet out/program.dll "$@"; }
             mkdir -p kept/harper-1; printf 'node:\n  hostname: 2000.localhost\n' > kept/harper-1/harper-config.yaml

@@ -113,7 +113,8 @@ internal sealed class OriginalNode : NodeProcess
             }
             console.log(changed);
             """);
-        using var node = Processes.Start(new ProcessStartInfo("node", [script, Path.Combine(Root, "database", database + ".mdb")]) { RedirectStandardOutput = true });
+        var file = Path.Combine(Root, "database", database + ".mdb");
+        using var node = Processes.Start(new ProcessStartInfo("node", [script, file]) { RedirectStandardOutput = true });
         var said = await node.StandardOutput.ReadToEndAsync();
         await node.WaitForExitAsync();
         return int.Parse(said, System.Globalization.CultureInfo.InvariantCulture);
