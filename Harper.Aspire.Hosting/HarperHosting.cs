@@ -59,7 +59,10 @@ public static class HarperHosting
             ? builder.AddExecutable(name, "dotnet", builder.AppHostDirectory, program, "run")
             : builder.AddExecutable(name, "harper", builder.AppHostDirectory, "run");
         node.WithHttpEndpoint(name: "operations", isProxied: false).WithHttpEndpoint(name: "rest", isProxied: false);
-        node.WithParentRelationship(cluster).WithHttpHealthCheck("/ready", endpointName: "operations").ExcludeFromManifest().WithEnvironment(context =>
+
+        // An app host exits without waiting for its nodes. One that waited for a load balancer would still have its folder at the next start.
+        node.WithHttpHealthCheck("/ready?nodelay", endpointName: "operations");
+        node.WithParentRelationship(cluster).ExcludeFromManifest().WithEnvironment(context =>
         {
             var (variables, services) = (context.EnvironmentVariables, context.ExecutionContext.Services);
             variables["ROOTPATH"] = Path.Combine(resource.DataFolder ?? services.GetRequiredService<TemporaryData>().Path, name);

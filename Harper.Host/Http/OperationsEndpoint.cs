@@ -106,7 +106,7 @@ internal sealed partial class OperationsEndpoint(
 
     private Task ReadyAsync(HttpContext context, long started)
     {
-        var why = Life.Probe(context.Connection.RemoteIpAddress ?? IPAddress.None);
+        var why = Life.Probe(context.Request.Query.ContainsKey("nodelay") ? null : context.Connection.RemoteIpAddress ?? IPAddress.None);
 
         // Earlier releases ignore the parameters, so a load balancer can use them throughout a rolling upgrade.
         if (context.Request.Query.ContainsKey("strict")) why ??= Readiness.FaultOf(Life.Parts) ?? (LacksComponent() ? "lacks a deployed component" : null);

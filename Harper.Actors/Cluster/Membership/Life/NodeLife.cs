@@ -87,14 +87,19 @@ internal sealed class NodeLife
     public CancellationToken AdmitSubscriber() => WhyNoClients is { } why ? throw new OperationError(503, why) { RetryAfterSeconds = 1 } : _clients.Token;
 
     /// <summary>Answers <c>/ready</c>, and names no database and no peer, because anybody may ask. Null: the node is ready.</summary>
-    public string? Probe(IPAddress prober)
+    /// <param name="prober">Null: the caller is no load balancer, so a stop does not wait for it.</param>
+    public string? Probe(IPAddress? prober)
     {
         lock (_lock)
         {
             if (!_facts.HasCaughtUp) Refresh();
             var (now, isReady) = (Environment.TickCount64, _facts.State == NodeState.Serving);
-            if (_probers.Count >= MostProbers && !_probers.ContainsKey(prober)) _probers.Remove(_probers.MinBy(known => known.Value.LastAtMs).Key);
-            _probers[prober] = _probers.TryGetValue(prober, out var rhythm) ? rhythm.After(now, isReady) : new ProbeRhythm(now, isReady);
+            if (prober is not null)
+            {
+                if (_probers.Count >= MostProbers && !_probers.ContainsKey(prober)) _probers.Remove(_probers.MinBy(known => known.Value.LastAtMs).Key);
+                _probers[prober] = _probers.TryGetValue(prober, out var rhythm) ? rhythm.After(now, isReady) : new ProbeRhythm(now, isReady);
+            }
+
             _saidReady |= isReady;
             return _facts.State switch
             {
