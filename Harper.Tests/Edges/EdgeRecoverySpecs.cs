@@ -283,6 +283,24 @@ public sealed class EdgeRecoverySpecs
         Assert.Equal(expected, selection.Select(hub.ReadLog(0, int.MaxValue), hub.Catalog, [], drained: true).Send.Length);
     }
 
+    [Theory]
+    [InlineData(Now - 30, false)]
+    [InlineData(Now, true)]
+    public void A_hub_should_remove_a_deleted_row_from_an_edge_that_may_have_newer_patches(double appliedByEdge, bool isRemoved)
+    {
+        var (hub, put) = (Open(Hub), Put(1, store: 1));
+        Take(hub, Other, new(Now - 30, Other), put);
+        Take(hub, Other, new(Now - 20, Other), put with { Kind = ChangeKind.Delete, Value = EncodedRecord.Empty });
+        using var view = hub.OpenView(Now);
+        var plan = new SendPlan(0, [], ByVersion: true, OnlyStarts: false, [Edge], Ends: [], TableFilter.All) { Rows = Filter, AppliedByEdge = appliedByEdge };
+        var selection = new LogSelection(plan, Hub) { Rows = new RowSifting(Filter, plan, Hub, view.ReadRow) };
+
+        var sent = selection.Select(hub.ReadLog(0, int.MaxValue), hub.Catalog, [], drained: true).Send.SelectMany(entry => entry.Changes).ToList();
+
+        Assert.Equal(isRemoved, sent.Exists(logged => logged.IsStub));
+        Assert.Contains(sent, logged => logged is { IsStub: false, Change.Kind: ChangeKind.Delete });
+    }
+
     [Fact]
     public void A_hub_that_recovers_its_writes_from_one_edge_should_also_copy_from_the_other()
     {

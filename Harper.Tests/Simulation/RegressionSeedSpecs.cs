@@ -773,6 +773,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("933900183:Edges,SmallThresholds,Trim,Purge,Resync,Join,Crashes,DiskRollback,Swarm,UniqueAttribute")]
     // A rolled-back node added a relayed increment of an edge to a copied counter that had folded it.
     [InlineData("821118886:Edges,SmallThresholds,Purge,Drain,Restore,FilterChanges,DiskRollback,NodeLoss,EventualUpdates,Swarm")]
+    // A rolled-back hub sent only the delete of a row, and the edge kept a newer patch from before the rollback.
+    [InlineData("115981876:Eventual,Leaves,Edges,SmallThresholds,Crashes,ClockJumps,DiskRollback,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

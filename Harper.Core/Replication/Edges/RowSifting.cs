@@ -130,7 +130,9 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         var isDelete = change.Kind == ChangeKind.Delete;
 
         // A delete alone leaves the edge the patches that are newer, and a later delete of such a rest is not the edge's to hear.
-        var isEnough = isDelete && (now is null || (!now.HasValues && now.Base == entry.Stamp));
+        // Before a rollback, this hub may have sent such patches, which its row now lacks.
+        var mayHaveLostPatches = !isDecided && entry.Stamp.Version <= plan.AppliedByEdge;
+        var isEnough = isDelete && !mayHaveLostPatches && (now is null || (!now.HasValues && now.Base == entry.Stamp));
         if (!condition.Matches(now) && !isEnough) Leave(table, change.Key, condition, now, entry.Stamp);
         else if (isDecided && !isDelete) AddRow(table, change.Key, now!);
         return isDelete;
