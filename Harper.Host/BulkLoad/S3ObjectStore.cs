@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3.Model;
@@ -41,7 +42,8 @@ public sealed class S3ObjectStore : IObjectStore
                     {
                         await ContinueAsync(s3, place, about, output, progress, over).ConfigureAwait(false);
                     }
-                    catch (Exception broken) when (broken is IOException or HttpRequestException && (tries < S3Connection.MaxTries || output.Length > length))
+                    catch (Exception broken)
+                        when (broken is IOException or HttpRequestException or SocketException && (tries < S3Connection.MaxTries || output.Length > length))
                     {
                         // The connection broke half-way: ask for the rest.
                         if (output.Length > length) tries = 0;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Spectre.Console;
 
@@ -39,7 +40,7 @@ internal static class DemoCommand
             await UntilInterruptedAsync(cancellation);
             return 0;
         }
-        catch (Exception failure) when (failure is DemoFailure or HttpRequestException)
+        catch (Exception failure) when (failure is DemoFailure or HttpRequestException or SocketException)
         {
             screen.Say($"FAILED: {failure.Message}");
             screen.Say($"The nodes' folders and logs are kept in {folder}");

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Harper.Actors.Platforms;
@@ -82,7 +83,7 @@ internal sealed class DemoNode : IDisposable
                 using var answer = await _client.GetAsync("health", cancellation);
                 return answer.IsSuccessStatusCode;
             }
-            catch (HttpRequestException)
+            catch (Exception failure) when (failure is HttpRequestException or SocketException)
             {
                 return false;
             }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Harper.Host.Demo;
@@ -28,7 +29,7 @@ internal sealed class DemoProgress(DemoCluster cluster)
             var lag = sockets.Select(socket => Number(socket, "lagMs")).DefaultIfEmpty(0).Max();
             return new NodeProgress(node.Name, true, rows, Rate(node.Name, rows), lag, (long)sockets.Sum(socket => Number(socket, "bytesReceived")));
         }
-        catch (Exception error) when (error is DemoFailure or HttpRequestException)
+        catch (Exception error) when (error is DemoFailure or HttpRequestException or SocketException)
         {
             return new NodeProgress(node.Name, false, 0, 0, 0, 0);
         }
