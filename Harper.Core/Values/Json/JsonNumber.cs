@@ -83,6 +83,7 @@ internal static class JsonNumber
     /// </summary>
     internal static double Truncated(BigInteger whole)
     {
+        if (whole.GetBitLength() <= 53) return (long)whole;
         var magnitude = BigInteger.Abs(whole);
         var droppedBits = (int)Math.Max(0, magnitude.GetBitLength() - 53);
         return whole.Sign * Math.ScaleB((double)(magnitude >> droppedBits), droppedBits);

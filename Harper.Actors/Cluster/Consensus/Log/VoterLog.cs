@@ -223,16 +223,14 @@ internal sealed class VoterLog
     }
 
     /// <summary>Lets committed entries gather for a moment, unless a request of this node has lately waited for one or begins to.</summary>
-    public async Task RestAsync()
+    public Task RestAsync()
     {
-        var woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
         {
-            if (Environment.TickCount64 < _awaitedUntil) return;
-            _resting = woken;
+            if (Environment.TickCount64 < _awaitedUntil) return Task.CompletedTask;
+            _resting = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return Task.WhenAny(_resting.Task, Task.Delay(RestMs));
         }
-
-        await woken.Task.WaitAsync(TimeSpan.FromMilliseconds(RestMs)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Returns the entries, or the snapshot with its index if they have left the memory.</summary>
