@@ -37,6 +37,36 @@ public sealed class CommitMachineSpecs
     }
 
     [Fact]
+    public void A_few_small_proposals_should_share_the_batch_after_the_one_that_a_local_quorum_is_storing()
+    {
+        _model.Current.PipelinesAppends = false;
+        var clients = Enumerable.Range(1, 4).Select(number => Evaluate(Update("a", ("n", number)))).ToList();
+        Assert.Single(_model.Current.InFlight);
+
+        _model.CommitOldest();
+        _model.Leader.Step();
+        Assert.Equal(3, Assert.Single(_model.Current.InFlight).Entry!.Transactions.Length);
+        AssertEverywhere("id=a n=4");
+        Assert.All(clients, client => Assert.Equal("written", client.Outcome));
+    }
+
+    [Theory]
+    [InlineData(8, 1)]
+    [InlineData(2, 10_000)]
+    public void Many_or_large_proposals_should_be_evaluated_while_a_local_quorum_stores_a_batch(int proposals, int chars)
+    {
+        _model.Current.PipelinesAppends = false;
+        Evaluate(Update("a", ("n", 1)));
+        for (var i = 0; i < proposals; i++)
+        {
+            Assert.Single(_model.Current.InFlight);
+            Evaluate(Insert($"row{i}", ("note", new string('x', chars))));
+        }
+
+        Assert.Equal([1, proposals], _model.Current.InFlight.Select(batch => batch.Entry!.Transactions.Length));
+    }
+
+    [Fact]
     public void A_write_from_outside_should_not_be_overwritten_by_a_kept_row()
     {
         Evaluate(Update("a", ("n", 1)));
@@ -135,6 +165,7 @@ public sealed class CommitMachineSpecs
                     model.EndTerm(surviving: random.Next(3), learnsOutcome: random.Next(2) == 0);
                     model.Elect(voter);
                     model.Current.IsQuorumDistant = random.Next(2) == 0;
+                    model.Current.PipelinesAppends = model.Current.IsQuorumDistant || seed % 2 == 0;
                     break;
             }
 

@@ -143,6 +143,8 @@ internal sealed class CommitModel
 
         public bool IsQuorumDistant { get; set; }
 
+        public bool PipelinesAppends { get; set; } = true;
+
         public Guid NewId() => throw new NotSupportedException();
 
         public Task RecoverAsync() => throw new InvalidOperationException("the leader lacks committed entries");

@@ -62,6 +62,10 @@ public sealed class SeedSpecs
     public void Transactions_should_be_strictly_serializable() => Check(ListAppend | Faults, 8, ListAppended, UnknownOutcome, EntriesPipelined);
 
     [Fact]
+    public void Batches_that_wait_for_a_local_quorum_should_be_strictly_serializable() =>
+        Check(ListAppend | LocalQuorum | SmallThresholds | Faults, 3, ListAppended, UnknownOutcome, EntriesPipelined);
+
+    [Fact]
     public void Locks_should_hold_through_elections() => Check(ListAppend | RowLocks | Faults, 6, CommittedUnderLocks, LocksReclaimed);
 
     [Fact]

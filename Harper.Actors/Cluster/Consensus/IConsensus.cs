@@ -118,6 +118,9 @@ internal interface ILeadership
     /// <summary>Whether a commit has to wait for a follower outside the local network.</summary>
     bool IsQuorumDistant => false;
 
+    /// <inheritdoc cref="Core.Agreement.ICommitTerm.PipelinesAppends"/>
+    bool PipelinesAppends => true;
+
     /// <summary>Gives up the lead if there are other voters, because this node cannot do the work of a leader now. It may be elected again.</summary>
     void Resign();
 }

@@ -35,7 +35,9 @@ internal sealed partial class SimulatedTerm(SimulatedCluster cluster, SimulatedV
     /// <summary>As far as its leader knows.</summary>
     public bool IsLeading => !_ended.IsCancellationRequested;
 
-    public bool IsQuorumDistant { get; } = cluster.Setup.Pick("distant", true, false);
+    public bool IsQuorumDistant { get; } = !cluster.Setup.Has(Feature.LocalQuorum) && cluster.Setup.Pick("distant", true, false);
+
+    public bool PipelinesAppends => !cluster.Setup.Has(Feature.LocalQuorum);
 
     public bool IsIdle => _inFlight.Count == 0;
 

@@ -85,6 +85,11 @@ internal sealed class SimulatedVoter(SimulatedCluster cluster, SimulatedNode nod
     }
 
     private static CommitMachine NewMachine(Setup setup) => new(DatabaseName.Data, setup.Has(Feature.SmallThresholds)
-        ? new CommitLimits { BatchProposals = setup.Pick("batch", 1, 2, 1000), InFlightBytes = setup.Pick("in flight", 300, 1 << 20) }
+        ? new CommitLimits
+        {
+            BatchProposals = setup.Pick("batch", 1, 2, 1000),
+            InFlightBytes = setup.Pick("in flight", 300, 1 << 20),
+            OverlapProposals = 2,
+        }
         : CommitLimits.Default);
 }

@@ -17,7 +17,7 @@ internal static class Combinations
 
     /// <summary>These take no part in the first draw, so that older seeds keep their other features.</summary>
     private const Feature Later = Feature.Sql | ActiveActive | Feature.Sites | Feature.Publications | CounterRuns | RaftLogs | Swarm | UniqueAttribute
-        | WithheldWrites;
+        | WithheldWrites | LocalQuorum;
     private const Feature Rules = SingleReplica | ShardByValue | GeoPinned | HotCounter;
     private const Feature Network = Partitions | Stalls | Crashes;
 
@@ -26,7 +26,7 @@ internal static class Combinations
         (LargeTransactions, Ddl), (ShardedDdl, EventualDdl), (SingleReplica, Sharding), (TableFilters, Eventual),
         (ShardByValue | GeoPinned | HotCounter | GuardedShards, FullySharded), (GuardedShards | FilterChanges, Feature.Edges),
         (OldRelease, Feature.Messages | FullySharded), (CopiesAtRest, HarperNodes), (RowLocks | ReadLeases, ListAppend),
-        (ActiveActive | Feature.Publications, Feature.Sql), (Feature.Sites, ActiveActive), (RaftLogs, Raft), (WithheldWrites, Feature.Edges),
+        (ActiveActive | Feature.Publications, Feature.Sql), (Feature.Sites, ActiveActive), (RaftLogs | LocalQuorum, Raft), (WithheldWrites, Feature.Edges),
     ];
 
     private static readonly Func<Setup, bool>[] Exclusions =

@@ -80,6 +80,9 @@ public enum Feature : long
     /// <summary>Edges have a table whose sending filter is narrower than its receiving filter.</summary>
     WithheldWrites = 1L << 51,
 
+    /// <summary>The voters are so close to each other that the leader sends one Raft message at a time.</summary>
+    LocalQuorum = 1L << 52,
+
     /// <summary>PostgreSQL sessions on tables of their own.</summary>
     Sql = 1L << 55,
 

@@ -28,7 +28,10 @@ internal sealed record Setup(int Seed, Feature Features)
     public static Setup Of(int seed)
     {
         var random = new Setup(seed, Feature.None).RandomFor("features");
-        return new(seed, seed % 8 == 0 ? Combinations.Draw(random) : Swarming.DrawFeatures(random));
+        var features = seed % 8 == 0 ? Combinations.Draw(random) : Swarming.DrawFeatures(random);
+
+        // It is drawn last, so that older seeds keep their other features.
+        return new(seed, random.Next(3) == 0 ? Combinations.Add(features, Feature.LocalQuorum) : features);
     }
 
     public static Setup Parse(string text)

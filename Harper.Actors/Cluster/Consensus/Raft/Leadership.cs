@@ -43,6 +43,8 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
 
     public bool IsQuorumDistant => Replicator.IsQuorumDistant;
 
+    public bool PipelinesAppends => Replicator.PipelinesAppends;
+
     public CancellationToken Lost => lost;
 
     public CancellationToken Closing => _closing.Token;

@@ -40,6 +40,8 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     /// <inheritdoc cref="VoterLink.IsDistant"/>
     public bool IsDistant => link().IsDistant;
 
+    public bool PipelinesAppends => IsPipelined(link());
+
     public bool IsConnected => link().Trouble is null;
 
     /// <summary>Until this tick, clients of the voter's node are likely to wait for new entries.</summary>
@@ -140,7 +142,7 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
             var (known, last, committed) = (_progress, group.Log.Last, group.Log.Committed);
             if (known.Term != term || to.Trouble is not null) return false;
             var isDue = isHeartbeat || known.Sent < last || known.SentCommit < committed;
-            var window = to.RoundTripMs < PipelinedMs || to.Transfer.IsReduced ? 1 : QuickMajority.MostEntries;
+            var window = IsPipelined(to) && !to.Transfer.IsReduced ? QuickMajority.MostEntries : 1;
             var defers = isDue && known.Sent - known.Stored >= window;
             if (defers != known.IsSendDeferred) _progress = known with { IsSendDeferred = defers };
             if (!isDue || defers) return true;
@@ -184,6 +186,8 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     public void Dispose()
     {
     }
+
+    private static bool IsPipelined(VoterLink to) => to.RoundTripMs >= PipelinedMs;
 
     private static int CountWithin(ReadOnlySpan<LogEntry> entries, int bytes)
     {

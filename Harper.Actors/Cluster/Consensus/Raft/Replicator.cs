@@ -24,15 +24,10 @@ internal sealed class Replicator(RaftGroup group, long term, CancellationToken l
     private int _isFlushScheduled;
 
     /// <inheritdoc cref="ILeadership.IsQuorumDistant"/>
-    public bool IsQuorumDistant
-    {
-        get
-        {
-            var balance = 0;
-            foreach (var follower in Settled() ?? []) balance += follower.IsDistant ? 1 : -1;
-            return balance > 0;
-        }
-    }
+    public bool IsQuorumDistant => EveryQuorumHas(static follower => follower.IsDistant);
+
+    /// <inheritdoc cref="ILeadership.PipelinesAppends"/>
+    public bool PipelinesAppends => EveryQuorumHas(static follower => follower.PipelinesAppends);
 
     /// <summary>Whether no other leader can have been elected by now. It renews a lease that is about to end.</summary>
     public bool HasLease()
@@ -97,6 +92,13 @@ internal sealed class Replicator(RaftGroup group, long term, CancellationToken l
 
     private static FollowerProgress[] ProgressOf(RaftVoter[] followers) =>
         Array.ConvertAll(followers, static follower => follower.Progress);
+
+    private bool EveryQuorumHas(Func<RaftVoter, bool> isSuch)
+    {
+        var balance = 0;
+        foreach (var follower in Settled() ?? []) balance += isSuch(follower) ? 1 : -1;
+        return balance > 0;
+    }
 
     private bool TrySendToMajority(RaftVoter[] followers, long index)
     {

@@ -21,6 +21,8 @@ internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver drive
 
     public bool IsQuorumDistant => lead.IsQuorumDistant;
 
+    public bool PipelinesAppends => lead.PipelinesAppends;
+
     public bool IsAppendPending => _isAppendPending;
 
     public LeaderReadLeases Leases => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, driver.Decided, this, parts));

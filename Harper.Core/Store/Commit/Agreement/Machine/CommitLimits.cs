@@ -17,6 +17,14 @@ internal sealed record CommitLimits
 
     public int NearbyBatches { get; init; } = 2;
 
+    /// <summary>
+    /// Where followers get one message at a time, a second batch waits for the first anyway. So it starts early only if that lets the
+    /// evaluation of this many proposals, or of <see cref="OverlapBytes"/>, overlap with the replication.
+    /// </summary>
+    public int OverlapProposals { get; init; } = 8;
+
+    public long OverlapBytes { get; init; } = 16 << 10;
+
     public int DistantBatches { get; init; } = 64;
 
     /// <summary>Further batches in flight are <see cref="PauseMs"/> apart. A burst would otherwise fill the pipeline with tiny entries.</summary>

@@ -28,7 +28,7 @@ internal sealed class CommitMachine(DatabaseName name, CommitLimits limits)
     private bool _mustDrain;
     private long _lastBatchAtMs;
 
-    public ProposalQueue Queue { get; } = new();
+    public ProposalQueue Queue { get; } = new(limits);
 
     public DecidedChanges Decided { get; } = new(name);
 
@@ -63,6 +63,7 @@ internal sealed class CommitMachine(DatabaseName name, CommitLimits limits)
         if (_inFlight is not [.., var last] || !next.Term.IsLeading) return 0;
         if (_mustDrain || last.IsExclusive || last.Term != next.Term || last.Term.IsAppendPending || MustWait(next)) return null;
         if (_inFlight.Count >= (last.Term.IsQuorumDistant ? limits.DistantBatches : limits.NearbyBatches)) return null;
+        if (!last.Term.PipelinesAppends && !Queue.IsWorthOverlapping) return null;
         var bytes = 0L;
         foreach (var batch in _inFlight) bytes += batch.Entry?.Bytes.Length ?? 0;
         if (bytes > limits.InFlightBytes) return null;

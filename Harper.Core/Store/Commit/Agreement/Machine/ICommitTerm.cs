@@ -27,6 +27,9 @@ internal interface ICommitTerm
 
     bool IsQuorumDistant { get; }
 
+    /// <summary>False if the quorum is so close that it gets an entry only after it has acknowledged the one before.</summary>
+    bool PipelinesAppends { get; }
+
     /// <summary>The last entry is not in the log yet, so no other may follow. The machine needs a step when this ends.</summary>
     bool IsAppendPending => false;
 

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Harper.Core.Agreement;
 
 /// <summary>The proposals that wait for a batch. Any thread may add one, and only the machine's step takes them.</summary>
-internal sealed class ProposalQueue
+internal sealed class ProposalQueue(CommitLimits limits)
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<PendingProposal> _waiting = [];
@@ -11,14 +11,27 @@ internal sealed class ProposalQueue
 
     public int Count => _waiting.Count;
 
+    /// <inheritdoc cref="CommitLimits.OverlapProposals"/>
+    public bool IsWorthOverlapping
+    {
+        get
+        {
+            lock (_gate) return HasMuchWork;
+        }
+    }
+
+    private bool HasMuchWork => _waiting.Count >= limits.OverlapProposals || _bytes >= limits.OverlapBytes;
+
     /// <param name="needsStep">False if the machine already has proposals, and will come to this one after them.</param>
     public bool TryAdd(PendingProposal pending, out bool needsStep)
     {
         lock (_gate)
         {
             needsStep = _waiting.Count == 0;
+            var hadMuchWork = HasMuchWork;
             if (_bytes + pending.Request.Bytes > CommitLimits.MaxWaitingBytes) return false;
             _bytes += _waiting.AddLast(pending).Value.Request.Bytes;
+            needsStep |= HasMuchWork && !hadMuchWork;
             return true;
         }
     }
