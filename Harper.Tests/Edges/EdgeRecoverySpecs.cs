@@ -197,14 +197,19 @@ public sealed class EdgeRecoverySpecs
         Assert.Equal(expected, session.Commits<CommitRequest.FilteredRows>().Length);
     }
 
-    [Fact]
-    public void A_rolled_back_edge_should_keep_such_a_row_after_its_recovery_until_a_hub_can_have_it()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(Now + 1)]
+    [InlineData(Now + 60_000)]
+    public void A_rolled_back_edge_should_keep_such_a_row_after_its_recovery_until_a_hub_can_have_it(double trimmedTo)
     {
         var store = new MemoryStore();
         Open(Edge, store);
         var edge = DatabaseEngine.Open(store, DatabaseName.Data, Edge, EngineSettings.Default, Now, Guid.NewGuid);
         Write(edge, Put(1, store: 1));
         edge.Commit([new CommitRequest.OwnWritesAhead(Now + 50_000, Hub), new CommitRequest.OwnWritesBack()], Now);
+        Write(edge, Put(2, store: 1));
+        edge.Commit([new CommitRequest.TrimLog(trimmedTo)], Now);
 
         Bring(edge, Hub, Sweep((Edge, Now + 50_000)) with { TakenUpTo = Now + 50_000 });
 

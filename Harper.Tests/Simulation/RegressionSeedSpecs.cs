@@ -775,6 +775,9 @@ public sealed class RegressionSeedSpecs
     [InlineData("821118886:Edges,SmallThresholds,Purge,Drain,Restore,FilterChanges,DiskRollback,NodeLoss,EventualUpdates,Swarm")]
     // A rolled-back hub sent only the delete of a row, and the edge kept a newer patch from before the rollback.
     [InlineData("115981876:Eventual,Leaves,Edges,SmallThresholds,Crashes,ClockJumps,DiskRollback,Swarm")]
+    // A restored edge trimmed its log, and then removed a row that it had written below its lost versions.
+    [InlineData("893361137:Ddl,Edges,SmallThresholds,Trim,Purge,Resync,Verify,Join,Restore,Partitions,Crashes,ClockJumps,ReadErrors,DiskRollback,"
+        + "RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -12,6 +12,9 @@ internal sealed record RestartGaps(ImmutableArray<(double After, double Before)>
 
     public static readonly RestartGaps None = new([]);
 
+    /// <summary>The newest lost version that <see cref="Above"/> has found beyond the end of a gap, and so above later writes. 0: there is none.</summary>
+    public double LostUpTo => Ranges.Where(gap => gap.After >= gap.Before).Select(gap => gap.After).DefaultIfEmpty().Max();
+
     public RestartGaps Add(double after, double before) => new([.. Ranges.TakeLast(MaxRanges - 1), (after, before)]);
 
     /// <summary>Whether a version lies in a gap whose end has been trimmed from the log.</summary>

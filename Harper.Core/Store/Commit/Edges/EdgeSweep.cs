@@ -91,14 +91,18 @@ internal static class EdgeSweep
     private static bool HasWriteBelowLostOnes(CommitGroup group, CommitRequest.FilteredRows request, Row row, double receipt)
     {
         var (positions, self) = (group.Positions, group.State.Self);
-        var lostUpTo = positions.Floor.GetValueOrDefault(self);
+        var floor = positions.Floor.GetValueOrDefault(self);
+        var lostUpTo = floor > positions.TrimmedTo ? floor : positions.RestartGaps.LostUpTo;
         var confirmed = positions.Confirmed.GetValueOrDefault(request.Via);
-        if (lostUpTo <= positions.TrimmedTo || confirmed > lostUpTo) return false;
+        if (confirmed > lostUpTo) return false;
 
         // The rollback may have come before any start since the hub's last confirmation.
         var sinceStart = Math.Min(positions.Skipped?.Before ?? double.PositiveInfinity, positions.RestartGaps.FirstStartAfter(confirmed));
         return row.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > receipt && stamp.Version >= sinceStart && stamp.Version <= lostUpTo
-            && PositionResolution.Wrote(group, stamp.Version));
+            && MayBeNew(stamp.Version));
+
+        // Only the log tells a new write from a lost one that has returned.
+        bool MayBeNew(double version) => version <= positions.TrimmedTo || PositionResolution.Wrote(group, version);
     }
 
     /// <summary>The hub's stream does not bring an edge the rows that it has created, so only a later copy can return those that it has lost.</summary>
