@@ -26,7 +26,8 @@ internal static class Swarming
     {
         var subjects = Subjects.SelectMany(subject => Enumerable.Repeat(subject.Tables, subject.Weight)).ToArray();
         var faultPercent = random.GetItems<int>([30, 100, 150], 1)[0];
-        var others = Array.FindAll(Enum.GetValues<Feature>(), feature => feature != LocalQuorum && 100 * random.NextDouble() < PercentOf(feature, faultPercent));
+        var candidates = Array.FindAll(Enum.GetValues<Feature>(), feature => feature != LocalQuorum);
+        var others = Array.FindAll(candidates, feature => 100 * random.NextDouble() < PercentOf(feature, faultPercent));
         random.Shuffle(others);
 
         // The last pass adds what depends on a later feature.

@@ -223,14 +223,17 @@ internal sealed class VoterLog
     }
 
     /// <summary>Lets committed entries gather for a moment, unless a request of this node has lately waited for one or begins to.</summary>
-    public Task RestAsync()
+    public async Task RestAsync()
     {
+        Task woken;
         lock (_lock)
         {
-            if (Environment.TickCount64 < _awaitedUntil) return Task.CompletedTask;
+            if (Environment.TickCount64 < _awaitedUntil) return;
             _resting = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            return Task.WhenAny(_resting.Task, Task.Delay(RestMs));
+            woken = _resting.Task;
         }
+
+        await woken.WaitAsync(TimeSpan.FromMilliseconds(RestMs)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Returns the entries, or the snapshot with its index if they have left the memory.</summary>
