@@ -58,7 +58,7 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
 
             // While this hub deferred the creation, it may have rejected a patch that left the sending filter, and so removed the row from the edge.
             // It may also have rejected the creation itself before a rollback.
-            var mayBeRemoved = filter.SendsLess(logged.Change.Table) || entry.Stamp.Version <= plan.AppliedByEdge;
+            var mayBeRemoved = filter.SendsLess(logged.Change.Table) || MayBeLoggedAgain(entry);
             if (!isCreatedByEdge || mayBeRemoved) Add(logged, entry.Stamp);
         }
 
@@ -111,7 +111,7 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         var isDecided = _toEdge && AgreedOrigin.Is(entry.Stamp.Origin);
 
         // Before a rollback, this hub may have received the same changes in another order, and sent the row.
-        var mayHaveSent = _toEdge && !was && entry.Stamp.Origin != filter.Edge && entry.Stamp.Version <= plan.AppliedByEdge;
+        var mayHaveSent = _toEdge && !was && entry.Stamp.Origin != filter.Edge && MayBeLoggedAgain(entry);
         if ((isDecided || mayHaveSent) && !stays && note.Kind.HasFlag(RowNoteKind.Superseded) && condition.IsSetBy(change.Value))
             SendPresent(table, change.Key, condition, entry.Stamp);
         if (!logged.IsTaken) return false;
@@ -131,12 +131,15 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
 
         // A delete alone leaves the edge the patches that are newer, and a later delete of such a rest is not the edge's to hear.
         // Before a rollback, this hub may have sent such patches, which its row now lacks.
-        var mayHaveLostPatches = !isDecided && entry.Stamp.Version <= plan.AppliedByEdge;
+        var mayHaveLostPatches = !isDecided && MayBeLoggedAgain(entry);
         var isEnough = isDelete && !mayHaveLostPatches && (now is null || (!now.HasValues && now.Base == entry.Stamp));
         if (!condition.Matches(now) && !isEnough) Leave(table, change.Key, condition, now, entry.Stamp);
         else if (isDecided && !isDelete) AddRow(table, change.Key, now!);
         return isDelete;
     }
+
+    /// <summary>Whether this hub may have logged the entry before a rollback too, so that the edge has seen another outcome of it.</summary>
+    private bool MayBeLoggedAgain(LoggedTransaction entry) => entry.Stamp.Version <= plan.AppliedByEdge;
 
     /// <summary>A row that is the edge's by now, with this change, must not be replaced: the edge would lose the writes that it has not sent yet.</summary>
     private static bool IsAstray(in LoggedChange logged, Stamp stamp, Row? row, RowCondition condition) =>

@@ -22,7 +22,7 @@ internal sealed class ProposalQueue(CommitLimits limits)
 
     private bool HasMuchWork => _waiting.Count >= limits.OverlapProposals || _bytes >= limits.OverlapBytes;
 
-    /// <param name="needsStep">False if the machine already has proposals, and will come to this one after them.</param>
+    /// <param name="needsStep">True for the first waiting proposal, and for the one that makes a second batch worth starting.</param>
     public bool TryAdd(PendingProposal pending, out bool needsStep)
     {
         lock (_gate)
