@@ -1,3 +1,4 @@
+using Harper.Actors.Dispatch;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
 
@@ -35,7 +36,7 @@ internal sealed class IndexBuildWait(IDatabaseHandle database, IReadOnlyCollecti
         while (Running(database, tables).Any(builds.Contains))
         {
             if (stalled > StallTimeout || database is DatabaseHandle { IsOpen: false }) return false;
-            await Task.Delay(PollInterval, database.Time, cancellation).ConfigureAwait(false);
+            await database.Time.PauseAsync(PollInterval, cancellation).ConfigureAwait(false);
             var slices = builds.Sum(build => build.Slices);
             (seen, stalled) = (slices, slices == seen ? stalled + PollInterval : TimeSpan.Zero);
         }

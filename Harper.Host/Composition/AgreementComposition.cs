@@ -20,7 +20,7 @@ internal static class AgreementComposition
             Voters = () => cluster.Consensus.OtherVoters,
             OlderMembers = () => tables.OlderMembers(),
         };
-        node.Running.Services.ClusterTime = new ClusterTime(cluster.Others, clock, parts.Voters).OfMajorityAsync;
+        node.Running.Services.ClusterTime = new ClusterTime(parts).OfMajorityAsync;
         var attached = new AttachedProposals(cluster.View, databases, cluster.Consensus, tables);
         cluster.Consensus.Register(AgreedTopic.Tables, () => all.Machine = new TablesMachine(parts), attached.RelayAsync);
         var leases = new ReadLeaseMachine(all);

@@ -26,11 +26,11 @@ public sealed class RoundSpecs
 
         // A round asks for the time after it has found its database ready.
         var clock = new AskedClock(() => database.CommitAsync(new CommitRequest.CopyChunk([], copy)));
-        var parts = new AgreementParts(databases, null!, clock, NullLogger.Instance);
+        var parts = new AgreementParts(databases, null!, clock, NullLogger.Instance) { Voters = () => [] };
         var driver = new CommitDriver(database.Name, parts);
         var lead = new Lead(driver.Decided);
         driver.Decided.Take(new Decision(database.Name, default, new Stamp(0, AgreedOrigin.Of(Guid.NewGuid())), lead.Group.ToString("N"), 0).With([]));
-        var commits = new LeaderCommits(lead, driver, new ClusterTime(null!, clock, () => []), parts);
+        var commits = new LeaderCommits(lead, driver, new ClusterTime(parts), parts);
         var request = new CommitRequest.Local([.. Changing(database.Engine.Catalog, schema => schema.With(Table("pets"))).Writes], null);
         var deciding = commits.DecideAsync(Proposal.Of(database.Engine.Catalog, request), TestContext.Current.CancellationToken);
         Assert.False(deciding.IsCompleted || lead.HasResigned);

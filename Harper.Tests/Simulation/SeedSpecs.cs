@@ -74,7 +74,15 @@ public sealed class SeedSpecs
 
     [Fact]
     public void SQL_sessions_should_keep_their_isolation_levels_and_constraints() => Check(
-        Feature.Sql | SmallThresholds | Faults | Resync | Restore, 6, SqlDeadlock, SqlOutcomeUnknown, SqlDdlInBlock, SqlIntentsResolved);
+        Feature.Sql | SmallThresholds | Faults | Resync | Restore, 6, SqlDeadlock, SqlOutcomeUnknown, SqlDdlInBlock, SqlIntentsCommitted);
+
+    [Fact]
+    public void Triggers_sequences_and_queues_should_act_once_through_elections_and_transfers() =>
+        Check(Feature.Sql | Orders | SmallThresholds | Faults, 6, TriggerFired, JobTaken, LocksTransferred, CommittedBySuccessor);
+
+    [Fact]
+    public void A_new_constraint_should_hold_for_concurrent_writes() =>
+        Check(Feature.Sql | Feature.Migrations | SmallThresholds | Faults, 4, NewConstraintChecked, SqlTimedOut);
 
     [Fact]
     public void Sales_with_local_constraints_should_add_up_through_partitions_and_migrations() => Check(
@@ -86,13 +94,15 @@ public sealed class SeedSpecs
 
     [Fact]
     public void A_slot_should_send_every_commit_once_on_any_node() => Check(
-        Slots | Partitions | Crashes | Verify | Purge, 5, SlotCompared, SlotMoved, SlotReloadedTable, SqlIntentsResolved);
+        Slots | Partitions | Crashes | Verify | Purge, 5, SlotCompared, SlotMoved, SlotReloadedTable, SqlIntentsCommitted);
 
     [Fact]
     public void A_slot_should_fail_at_a_gap() => Check(Slots | Faults | Resync | Restore | Join, 5, SlotCompared, SlotInvalidated);
 
-    [Fact]
-    public void Read_leases_should_serve_no_stale_read() => Check(ListAppend | ReadLeases | ClockJumps | Faults, 4, LeasedRead);
+    [Theory]
+    [InlineData(None)]
+    [InlineData(Feature.Sql)]
+    public void Read_leases_should_serve_no_stale_read(Feature more) => Check(ListAppend | ReadLeases | ClockJumps | Faults | more, 4, LeasedRead);
 
     [Theory]
     [InlineData(None)]

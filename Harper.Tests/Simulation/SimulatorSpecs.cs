@@ -27,7 +27,7 @@ public sealed class SimulatorSpecs
         [
             "1:Ddl,LargeTransactions,ListAppend,RowLocks,ReadLeases,Snapshots,Join,Trim,Partitions,Crashes",
             "2:Eventual,EventualDdl,FullySharded,Edges,Trim,Partitions",
-            "3:Sql,SmallThresholds,Leaves,Partitions,Crashes",
+            "3:Sql,Orders,ReadLeases,SmallThresholds,Leaves,Partitions,Crashes",
         ];
         var start = new ProcessStartInfo("dotnet", [typeof(SoakSpecs).Assembly.Location, "--filter-method", "*.SoakSpecs.The_named_seeds*"])
         {

@@ -16,6 +16,18 @@ internal sealed class SimulatedCalls(SimulatedCluster cluster)
     /// <summary>The task may end with an error for its client. Any other exception fails the history.</summary>
     public void Watch(Task task) => _watched.Add(task);
 
+    /// <summary>Watches production code, which must also stay on the simulator's thread.</summary>
+    public void Start(Func<Task> work)
+    {
+        Watch(RunAsync());
+
+        async Task RunAsync()
+        {
+            cluster.Threads.Enter();
+            await work();
+        }
+    }
+
     /// <param name="owner">If this node restarts, the wait never ends.</param>
     /// <returns>False if the time has run out.</returns>
     public Task<bool> WaitAsync(Func<bool> condition, double ms, SimulatedNode? owner = null)

@@ -41,6 +41,8 @@ internal sealed partial class SimulatedCluster
 
     public SimulatedCalls Calls { get; }
 
+    public ThreadGuard Threads { get; } = new();
+
     public List<Workload> Workloads { get; } = [];
 
     public List<SimulatedMember> All { get; } = [];

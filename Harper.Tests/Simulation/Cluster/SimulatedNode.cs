@@ -121,7 +121,12 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
 
     public bool HasCommits => _commits.Count > 0 || _unanswered.Count > 0;
 
+    /// <summary>The node's <see cref="SimulatedVoter"/> runs them.</summary>
+    public Queue<IWriterTask> WriterTasks { get; } = new();
+
     public event Action<IDatabaseHandle>? SchemaChanged;
+
+    void IDatabaseHandle.Schedule(IWriterTask task, bool isSmallWrite) => WriterTasks.Enqueue(task);
 
     public override IReceivingEnd Dial(SimulatedSession session) => new OurReceivingEnd(session, this);
 
@@ -239,6 +244,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         var published = Engine.Positions;
         if (_unanswered.Count > 0) _world.Reach(Branch.KilledBeforeSync);
         _commits.Clear();
+        WriterTasks.Clear();
         _unlogged.Clear();
         _holds.Clear();
         Handovers.Clear();

@@ -6,9 +6,12 @@ namespace Harper.Tests.Simulation;
 /// <param name="owner">Gives the wall clock. The timers end with its process.</param>
 internal sealed class VirtualTime(SimulatedCluster cluster, SimulatedNode? owner = null) : TimeProvider
 {
+    /// <summary>The speed of the monotonic clock.</summary>
+    public double Rate { get; init; } = 1;
+
     public override long TimestampFrequency => 1000;
 
-    public override long GetTimestamp() => (long)cluster.Time;
+    public override long GetTimestamp() => (long)(cluster.Time * Rate);
 
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds((long)(owner?.Now ?? cluster.Time));
 

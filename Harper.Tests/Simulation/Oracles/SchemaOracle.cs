@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Harper.Actors.Agreement;
+using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Positions;
@@ -59,7 +61,8 @@ internal sealed class SchemaOracle(SimulatedCluster cluster)
     /// <param name="tables">Null if it must fail.</param>
     /// <param name="mayConflict">It may be rejected although no other transaction came first.</param>
     public async Task<bool> CommitAsync(
-        SimulatedNode node, ImmutableSortedDictionary<string, ModelTable>? tables, IEnumerable<LocalWrite> writes, bool mayConflict = false)
+        SimulatedNode node, ImmutableSortedDictionary<string, ModelTable>? tables, IEnumerable<LocalWrite> writes, bool mayConflict = false,
+        LockHolder? holder = null)
     {
         if (StateOn(node) is not { } parent) return false;
         var state = new ModelState(_states.Count, parent, tables ?? parent.Tables) { IsAborted = tables is null };
@@ -68,8 +71,8 @@ internal sealed class SchemaOracle(SimulatedCluster cluster)
         var creation = parent.Id == 0 ? Declaring.Changing(node.Engine.Catalog, schema => schema.With(Declaring.Table(Progress, "n"))).Writes : [];
 
         InFlight++;
-        var result = await cluster.Get<SimulatedRaft>()
-            .CommitAsync(node, [.. creation, .. writes, Mark(state) with { Condition = WriteCondition.AsRead(tag, ["n"]) }]);
+        var result = await new SimulatedLeaderClient(cluster, node)
+            .CommitAsync([.. creation, .. writes, Mark(state) with { Condition = WriteCondition.AsRead(tag, ["n"]) }], holder, LockStep.Write);
         InFlight--;
         if (result is CommitResult.Written) Observe(state);
         if (result is not CommitResult.Rejected rejected) return result is not null;

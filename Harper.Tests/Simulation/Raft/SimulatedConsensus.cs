@@ -4,7 +4,7 @@ using Harper.Core.Operations;
 
 namespace Harper.Tests.Simulation;
 
-/// <summary>What one process of a node sees of Raft. It stands for <c>LeaderRequests</c>, and has no fast path on the leader.</summary>
+/// <summary>What one process of a node sees of Raft. It stands for <c>LeaderRequests</c>.</summary>
 internal sealed class SimulatedConsensus(SimulatedCluster cluster, SimulatedNode node) : IConsensus
 {
     private const double PauseMs = 100;
@@ -23,18 +23,21 @@ internal sealed class SimulatedConsensus(SimulatedCluster cluster, SimulatedNode
 
     public void Register(AgreedTopic topic, Func<IAgreedMachine> machine, RelayGuard? guard = null) => throw new NotSupportedException();
 
-    public ILeadership? EnterLead() => null;
+    public ILeadership? EnterLead() => Raft.VoterOn(node)?.Term is { } term && term.TryEnter() ? term : null;
 
     public void Start()
     {
     }
 
-    public async Task<ReadOnlyMemory<byte>> AskLeaderAsync(
-        AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation, Func<NodeName, bool>? through = null)
+    public Task<ReadOnlyMemory<byte>> AskLeaderAsync(
+        AgreedTopic topic, ReadOnlyMemory<byte> request, CancellationToken cancellation, Func<NodeName, bool>? through = null) =>
+        AskLeaderAsync(new EncodedCall(topic, request), cancellation, through).AsTask();
+
+    public async ValueTask<T> AskLeaderAsync<T>(ILeaderCall<T> call, CancellationToken cancellation, Func<NodeName, bool>? through = null)
     {
         for (var deadline = cluster.Time + SimulatedRaft.RequestDeadlineMs; cluster.Time < deadline;)
         {
-            if (await AttemptAsync(request.ToArray(), cancellation) is { } answer) return answer;
+            if (await AttemptAsync(call, cancellation) is { } answered) return await answered;
             await cluster.Calls.WaitAsync(() => cancellation.IsCancellationRequested, PauseMs, node);
         }
 
@@ -42,18 +45,24 @@ internal sealed class SimulatedConsensus(SimulatedCluster cluster, SimulatedNode
     }
 
     /// <summary>Returns null if the request has certainly changed nothing, and never will.</summary>
-    private async Task<ReadOnlyMemory<byte>?> AttemptAsync(byte[] request, CancellationToken cancellation)
+    private async Task<Task<T>?> AttemptAsync<T>(ILeaderCall<T> request, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var (hasArrived, isWithdrawn) = (false, false);
+        var encoded = new EncodedCall(request.Topic, request.Write().ToArray());
+        var (hasArrived, isAwaited, isWithdrawn) = (false, true, false);
         var call = Raft.ForwardAsync(node, async term =>
         {
             hasArrived = true;
-            return isWithdrawn ? throw new NotLeadingException() : await term.AnswerAsync(request);
+            if (isWithdrawn) throw new NotLeadingException();
+
+            // A leader on this node gets the request without its encoding, unless its sender has moved on.
+            var isShared = term.Leader.Node == node && isAwaited;
+            return isShared ? await term.AnswerAsync(node.Self, request) : request.Read(await term.AnswerAsync(node.Self, encoded));
         });
         cluster.Calls.Watch(call);
         await cluster.Calls.WaitAsync(() => call.IsCompleted || cancellation.IsCancellationRequested, SimulatedRaft.RequestDeadlineMs, node);
-        if (call.IsCompletedSuccessfully) return await call;
+        isAwaited = false;
+        if (call.IsCompletedSuccessfully) return call;
         cancellation.ThrowIfCancellationRequested();
 
         var failure = call.Exception?.InnerException;

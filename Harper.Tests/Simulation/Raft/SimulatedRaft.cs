@@ -1,11 +1,6 @@
 using Harper.Actors.Consensus;
-using Harper.Core.Agreement;
-using Harper.Core.Commit;
 using Harper.Core.Consensus;
-using Harper.Core.Positions;
-using Harper.Core.Records;
-using Harper.Core.Transactions;
-using Harper.Core.Values;
+using Harper.Core.Identity;
 using Xunit;
 
 namespace Harper.Tests.Simulation;
@@ -19,19 +14,23 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
 {
     public const double RequestDeadlineMs = 8000;
 
-    private const double ApplyDeadlineMs = 5000;
-
+    private readonly Dictionary<SimulatedNode, SimulatedProcess> _processes = [];
     private readonly List<SimulatedVoter> _voters = [];
     private readonly List<ReadOnlyMemory<byte>> _log = [];
 
     /// <summary>Beside slow voters, proposals pile up into batches.</summary>
     private readonly int _slowness = cluster.Setup.Vary("Raft slowness", 1, 1, 3);
 
+    /// <summary>The nodes of which all processes have been told.</summary>
+    private List<SimulatedNode> _members = [];
+
     public override IEnumerable<StepSource> Steps =>
         [new(StepKind.Elect, 3, Elect, Feature.Partitions | Feature.Crashes), new(StepKind.CompactRaftLog, 4, Compact, Feature.Trim)];
 
     /// <summary>The latest term, which may have ended.</summary>
     public SimulatedTerm? Current { get; private set; }
+
+    public IReadOnlyList<SimulatedVoter> Voters => _voters;
 
     public override void Joining(SimulatedMember member)
     {
@@ -40,7 +39,11 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
 
     public override void CreateTables(SimulatedNode first) => Elect();
 
-    public override void Stopped(SimulatedNode node) => VoterOn(node)?.Restart();
+    public override void Stopped(SimulatedNode node)
+    {
+        _processes.Remove(node);
+        VoterOn(node)?.Stop();
+    }
 
     public override void Move()
     {
@@ -60,15 +63,27 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
 
     public override void Tick()
     {
+        if (!_members.SequenceEqual(Nodes)) TellMembers();
+        foreach (var node in Nodes.FindAll(each => each.Index < Setup.Voters || Setup.Has(Feature.ReadLeases))) ProcessOf(node).Tick();
         foreach (var voter in _voters)
         {
-            voter.Tick();
             voter.Term?.Tick();
             if (voter.Term is { IsLeading: true } term && (term != Current || !HasMajority(voter)) && Chance.Next(2) == 0) term.End();
         }
 
         if (Current is not { IsLeading: true } || !HasMajority(Current.Leader)) Elect();
     }
+
+    /// <summary>The leader's code logs an unexpected exception as an error, and goes on.</summary>
+    public override void CheckStep()
+    {
+        Cluster.Threads.Check();
+        foreach (var process in _processes.Values)
+            if (process.Log.Lines.FirstOrDefault(line => line.Contains("could not be applied", StringComparison.Ordinal)) is { } line)
+                Assert.Fail($"A step of the commit state machine throws\n{line}");
+    }
+
+    public override void CheckHistory() => CheckStep();
 
     public override void Close()
     {
@@ -79,38 +94,33 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
     {
         if (Current is not { IsLeading: true, IsIdle: true }) return "Raft has no leader, or never becomes idle";
         if (_voters.Any(voter => voter.Term is { IsLeading: true } term && term != Current)) return "A former leader has not stepped down";
-        if (Current.Leader.Machine.Decided.Last?.Last is not { } last) return null;
+        if (Current.Leader.Machine.Find(DatabaseName.Data)?.Last?.Last is not { } last) return null;
         return Nodes.Find(node => node.VersionOf(last.Origin) != last.Version) is { } behind ? $"A node lacks Raft commits\n{behind}" : null;
     }
 
-    /// <summary>Commits through the leader, and waits for a while until the node has the commit. Null: the outcome is unknown.</summary>
-    public async Task<CommitResult?> CommitAsync(SimulatedNode node, CommitRequest.Local request)
+    /// <summary>Starts with the first use after a restart.</summary>
+    public SimulatedProcess ProcessOf(SimulatedNode node)
     {
-        var bytes = Proposal.Of(node.Engine.Catalog, request with { After = node.Engine.Positions.Head }).Write();
-        var verdict = await AskLeaderAsync(node, term => term.AdmitAsync(Proposal.Read(bytes.Span, new ShapeCache())));
-        if (verdict is null) Cluster.Reach(Branch.UnknownOutcome);
-        else await WaitForAsync(node, verdict.Last);
-        return verdict?.Result;
+        if (_processes.TryGetValue(node, out var running)) return running;
+        var process = _processes[node] = new SimulatedProcess(Cluster, node);
+        if (VoterOn(node) is { } voter) voter.Install(voter.Snapshot);
+        return process;
     }
 
-    public Task<CommitResult?> CommitAsync(SimulatedNode node, IEnumerable<LocalWrite> writes) =>
-        CommitAsync(node, new CommitRequest.Local([.. writes], "client"));
-
-    /// <summary>True when the node may serve a linearizable read.</summary>
-    public async Task<bool> CatchUpAsync(SimulatedNode node) =>
-        await AskLeaderAsync(node, term => term.ReadIndexAsync()) is { } index && await WaitForAsync(node, index.Last);
-
-    public Task<bool> WaitForAsync(SimulatedNode node, Stamp commit) => Cluster.Calls.WaitAsync(
-        () => (commit.Version == 0 || node.VersionOf(commit.Origin) >= commit.Version) && node.Replica.Allows(ReplicaUse.ReadCurrent),
-        ApplyDeadlineMs);
-
-    /// <summary>Null: there was no answer in time.</summary>
-    public async Task<T?> AskLeaderAsync<T>(SimulatedNode node, Func<SimulatedTerm, Task<T>> answer) where T : class
+    /// <summary>Whether an entry has committed, as its former leader can tell from the log of a later one. Null if it cannot tell yet.</summary>
+    public bool? FindOutcome(SimulatedTerm term, int index, ReadOnlyMemory<byte> entry)
     {
-        var call = ForwardAsync(node, answer);
-        Cluster.Calls.Watch(call);
-        await Cluster.Calls.WaitAsync(() => call.IsCompleted, RequestDeadlineMs);
-        return call.IsCompletedSuccessfully ? await call : null;
+        var voter = term.Leader;
+        if (_log.Count >= index && _log[index - 1].Equals(entry)) return voter.Applied >= index && voter.Snapshot.Index < index ? true : null;
+        return Current != term && Current!.IsLeading && Reaches(Current.Leader.Node, voter.Node) ? false : null;
+    }
+
+    /// <summary>Elects the successor of a transfer, unless another leader came first.</summary>
+    public bool TakeOver(SimulatedVoter successor, Handover handover)
+    {
+        if (Current!.Term != handover.Term || !CanWin(successor)) return false;
+        Elect(successor, handover);
+        return true;
     }
 
     public Task<T> ForwardAsync<T>(SimulatedNode node, Func<SimulatedTerm, Task<T>> answer)
@@ -131,7 +141,13 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
             : node.Hubs.Cast<SimulatedNode>().All(hub => !Reaches(node, hub) || IsCutOff(hub));
     }
 
-    private SimulatedVoter? VoterOn(SimulatedNode node) => _voters.Find(voter => voter.Node == node);
+    public SimulatedVoter? VoterOn(SimulatedNode node) => _voters.Find(voter => voter.Node == node);
+
+    private void TellMembers()
+    {
+        _members = [.. Nodes];
+        foreach (var node in Nodes) _processes.GetValueOrDefault(node)?.RefreshMembers();
+    }
 
     private bool Reaches(SimulatedNode from, SimulatedNode to) => from == to || Cluster.Hears(from, to);
 
@@ -140,12 +156,14 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
     private List<SimulatedVoter> ElectorsOf(SimulatedVoter candidate) =>
         _voters.FindAll(voter => Reaches(candidate.Node, voter.Node) && voter.Log?.IsNewerThan(candidate.Log!) != true);
 
+    private bool CanWin(SimulatedVoter candidate) => 2 * ElectorsOf(candidate).Count > _voters.Count;
+
     /// <summary>A voter stores the next entry that the leader has for it. The leader stores an entry before it sends it.</summary>
     private bool Store(SimulatedVoter voter)
     {
         if (voter.Log is not { } log || Current is not { IsLeading: true, Leader: var leader } term || !Reaches(leader.Node, voter.Node)) return false;
         var stored = log.Entries.Count;
-        if (log.Term != term.Number) log.Follow(term.Number, _log);
+        if (log.Term != term.Term) log.Follow(term.Term, _log);
         else if (stored < leader.Log!.Entries.Count) log.Append(leader.Log.Entries[stored]);
         else if (voter == leader && !term.IsIdle && term.UncommittedEntries.Skip(stored - _log.Count).ToList() is [var next, ..]) log.Append(next);
         else return false;
@@ -156,8 +174,8 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
     {
         if (term.Leader.Log is not { } own || !term.AwaitsStorage) return true;
         FollowerProgress[] followers = [.. _voters.Where(voter => voter != term.Leader).Select(voter => voter.Log!.Progress)];
-        if (QuickMajority.StoredByMajority(followers, term.Number, own.Entries.Count) <= _log.Count) return false;
-        var holders = _voters.Count(voter => voter.Log!.Term == term.Number && voter.Log.Entries.Count > _log.Count);
+        if (QuickMajority.StoredByMajority(followers, term.Term, own.Entries.Count) <= _log.Count) return false;
+        var holders = _voters.Count(voter => voter.Log!.Term == term.Term && voter.Log.Entries.Count > _log.Count);
         Assert.True(2 * holders > _voters.Count, "A Raft entry commits before a majority has stored it");
         return true;
     }
@@ -170,24 +188,24 @@ internal sealed class SimulatedRaft(SimulatedCluster cluster) : Workload(cluster
         if (voter.Applied == _log.Count || !Reaches(leader.Node, voter.Node)) return false;
         voter.Term?.End();
         if (voter.Applied < leader.Snapshot.Index) voter.Install(leader.Snapshot);
-        else voter.Take(Decision.Read(_log[voter.Applied]));
+        else voter.Take(_log[voter.Applied]);
         return true;
     }
 
-    private string? Elect()
+    private string? Elect() => _voters.FindAll(CanWin) is [_, ..] candidates ? Elect(Any(candidates), handover: null) : null;
+
+    private string Elect(SimulatedVoter winner, Handover? handover)
     {
-        if (_voters.FindAll(voter => 2 * ElectorsOf(voter).Count > _voters.Count) is not [_, ..] candidates) return null;
-        var winner = Any(candidates);
         var inFlight = Current?.UncommittedEntries ?? [];
         var kept = winner.Log is { } stored ? stored.Entries.Count - _log.Count : Chance.Next(inFlight.Count + 1);
         if (kept < 0) Assert.Fail($"A new leader lacks a committed Raft entry\n{winner.Node}");
         if (kept > 0) Cluster.Reach(Branch.UncommittedEntryKept);
         _log.AddRange(inFlight.Take(kept));
-        var number = (Current?.Number ?? 0) + 1;
+        var number = (Current?.Term ?? 0) + 1;
         foreach (var elector in ElectorsOf(winner)) elector.Log?.Follow(number, _log);
         winner.Term?.End();
-        while (winner.Applied < _log.Count) winner.Take(Decision.Read(_log[winner.Applied]));
-        Current = winner.Term = new SimulatedTerm(Cluster, winner, number);
+        while (winner.Applied < _log.Count) winner.Take(_log[winner.Applied]);
+        Current = winner.Term = new SimulatedTerm(Cluster, winner, number) { Handover = handover };
         Cluster.Note($"{winner.Node} leads");
         return $"{winner.Node} is elected, with {kept} of {inFlight.Count} uncommitted entries";
     }

@@ -1,39 +1,45 @@
 using Harper.Actors.Agreement;
 using Harper.Actors.Consensus;
 using Harper.Core.Agreement;
-using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
-using Harper.Core.Records;
-using Harper.Core.Transactions;
-using Xunit;
 
 namespace Harper.Tests.Simulation;
 
-/// <summary>One term of a leader. It stands for <c>LeaderCommits</c>, which connects the commit state machine to Raft.</summary>
-internal sealed partial class SimulatedTerm(SimulatedCluster cluster, SimulatedVoter leader, long number) : ICommitTerm
+/// <summary>One term of a leader. It stands for <c>Leadership</c>, which connects the production code of a leader to Raft.</summary>
+internal sealed class SimulatedTerm(SimulatedCluster cluster, SimulatedVoter leader, long number) : ILeadership
 {
-    private const double CatchUpDeadlineMs = 4000;
-    private const int ReclaimMs = 2000;
-    private const string Redirected = "does not lead";
+    private const double DrainMs = 2000, SuccessorMs = 6000;
 
-    /// <summary>An item without an entry only confirms the leadership.</summary>
-    private readonly Queue<(Decision? Entry, TaskCompletionSource<EntryOutcome> Outcome)> _inFlight = new();
-    private readonly CancellationTokenSource _ended = new();
-    private readonly long _beganAt = (long)cluster.Time;
-    private ReadLeaseRecord? _recorded;
-
-    public GrantedReadLeases Leases { get; } =
-        new(cluster.NextGuid(), leader.Machine.Decided.Leases with { Tables = [ListAppendWorkload.Table] }, (long)cluster.Time);
+    /// <summary>An item without an entry only confirms the leadership. The outcome is false if the term ends first.</summary>
+    private readonly Queue<(ReadOnlyMemory<byte>? Entry, TaskCompletionSource<bool> Outcome)> _inFlight = new();
+    private readonly CancellationTokenSource _lost = new(), _closing = new();
+    private readonly SimulatedProcess _process = leader.Process;
+    private readonly bool _hasLease = cluster.Setup.Pick("leader lease", true, true, false);
+    private int _requests;
 
     public SimulatedVoter Leader => leader;
 
-    public long Number => number;
+    public Guid Group => Guid.AllBitsSet;
 
-    public string Group => "group";
+    public long Term => number;
+
+    public long EarlierTerm => number - 1;
+
+    public CancellationToken Lost => _lost.Token;
+
+    public CancellationToken Closing => _closing.Token;
+
+    public Handover? Handover { get; init; }
 
     /// <summary>As far as its leader knows.</summary>
-    public bool IsLeading => !_ended.IsCancellationRequested;
+    public bool IsLeading { get; private set; } = true;
+
+    /// <summary>It accepts no further entries, because it is about to be transferred.</summary>
+    public bool IsSealed { get; set; }
+
+    /// <summary>The leader lease lasts as long as its guarantee allows: until another leader is elected.</summary>
+    public bool IsCurrent => _hasLease && IsLeading && Raft.Current == this;
 
     public bool IsQuorumDistant { get; } = !cluster.Setup.Has(Feature.LocalQuorum) && cluster.Setup.Pick("distant", true, false);
 
@@ -44,161 +50,134 @@ internal sealed partial class SimulatedTerm(SimulatedCluster cluster, SimulatedV
     /// <summary>The oldest item in flight is an entry, which a majority must store first.</summary>
     public bool AwaitsStorage => _inFlight.TryPeek(out var oldest) && oldest.Entry is not null;
 
-    public List<ReadOnlyMemory<byte>> UncommittedEntries => [.. _inFlight.Select(item => item.Entry).OfType<Decision>().Select(entry => entry.Bytes)];
+    public List<ReadOnlyMemory<byte>> UncommittedEntries => [.. _inFlight.Where(item => item.Entry is not null).Select(item => item.Entry!.Value)];
 
-    private DecidedChanges Decided => leader.Machine.Decided;
+    public LeaderTerm Tables => _process.Machine.TermOf(this);
 
-    public LeaderLocks Locks => field ??= new(
-        new LockSessions(number, number - 1, _beganAt + ReclaimMs) { HeadStartMs = IsQuorumDistant ? 0 : ReclaimMs / 2 },
-        new VirtualTime(cluster), _ended.Token)
+    private SimulatedRaft Raft => field ??= cluster.Get<SimulatedRaft>();
+
+    /// <summary>Stands for the leader's side of <c>LeaderRequests</c>.</summary>
+    public async Task<T> AnswerAsync<T>(NodeName asker, ILeaderCall<T> call)
     {
-        Resume = new VirtualTime(cluster).Queue,
-    };
+        cluster.Threads.Enter();
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMilliseconds(SimulatedRaft.RequestDeadlineMs), leader.Node.Time);
 
-    public static OperationError Unavailable(string reason) => new(503, reason);
+        // A transfer does not wait for the holders of read leases.
+        var isOfTables = call.Topic == AgreedTopic.Tables;
+        if (isOfTables && !TryEnter()) throw new NotLeadingException();
+        try
+        {
+            IAgreedMachine machine = isOfTables ? _process.Machine : _process.LeaseMachine;
+            var answer = await call.AnswerAsync(machine, this, asker, deadline.Token).WaitAsync(deadline.Token);
+            if (cluster.Trace is not null && isOfTables && answer is ReadOnlyMemory<byte> bytes) NoteLocks(call.Write(), bytes);
+            return answer;
+        }
+        catch (Exception failure) when (failure is UndecidedException or OperationCanceledException)
+        {
+            throw new OperationError(503, $"The request {UndecidedException.Words}: {failure.Message}");
+        }
+        finally
+        {
+            if (isOfTables) Exit();
+        }
+    }
 
-    public Guid NewId() => cluster.NextGuid();
+    public bool TryEnter()
+    {
+        if (!IsLeading || Closing.IsCancellationRequested) return false;
+        _requests++;
+        return true;
+    }
+
+    public void Exit() => _requests--;
 
     public void Tick()
     {
-        Locks.Sweep();
-        Leases.ForgetExpired((long)cluster.Time);
-        if (IsLeading && cluster.Setup.Has(Feature.Sql)) Intents.Wake(leader.Node);
+        if (IsLeading) cluster.Calls.Start(() => _process.Machine.TendAsync(this));
     }
 
-    /// <summary>Passes a client's writes through the locks and the read leases. The message of a refusal for locks is its name.</summary>
-    public async Task<Verdict> AdmitAsync(Proposal proposal)
+    public async Task<long> AppendAsync(AgreedTopic topic, ReadOnlyMemory<byte> entry)
     {
-        try
-        {
-            return await Locks.DecideAsync(proposal, InvalidateAndDecideAsync);
-        }
-        catch (OperationError error) when (LockRefusals.Of(error) is { } refusal)
-        {
-            return Unwritten($"{refusal}");
-        }
+        if (!IsLeading || IsSealed) throw new NotLeadingException();
+        var earlier = _inFlight.Count(item => item.Entry is not null);
+        if (earlier > 0) cluster.Reach(Branch.EntriesPipelined);
+        var index = leader.Applied + earlier + 1;
+        if (await EnqueueAsync(entry)) return index;
+
+        // The next leader commits the entry or replaces it.
+        await cluster.Calls.WaitAsync(() => Raft.FindOutcome(this, index, entry) is not null, SuccessorMs, leader.Node);
+        var isCommitted = Raft.FindOutcome(this, index, entry) ?? throw new UndecidedException("the leader lost its majority");
+        if (!isCommitted) throw new NotLeadingException();
+        cluster.Reach(Branch.CommittedBySuccessor);
+        return index;
     }
 
-    public async Task<long> RenewAsync(ReadLeaseRequest request)
+    public async Task ConfirmAsync()
     {
-        var (validFrom, record) = (Leases.Renew(request, (long)cluster.Time), Leases.Record);
-        var entry = ReferenceEquals(record, _recorded) ? null : Decision.Read(record.ToEntry(DatabaseName.Data).Bytes);
-        _recorded = record;
-        return await AppendAsync(entry) == EntryOutcome.Committed ? validFrom : 0;
+        if (!IsLeading || !await EnqueueAsync(null)) throw new NotLeadingException();
     }
 
-    public async Task<Verdict> DecideAsync(Proposal proposal)
-    {
-        var waiter = new Waiter(proposal, this);
-        Assert.True(leader.Machine.Queue.TryAdd(waiter, out var needsStep));
-        if (needsStep) leader.Wake();
-
-        // The caller must not continue within the machine's step.
-        await cluster.Calls.WaitAsync(() => waiter.Outcome.IsCompleted, double.PositiveInfinity, leader.Node);
-        return Verdict.Read((await waiter.Outcome).Write().Span);
-    }
-
-    public async Task<Verdict> ReadIndexAsync()
-    {
-        if (await ConfirmAsync(hasSeenUncommitted: false) != EntryOutcome.Committed) throw new NotLeadingException();
-        return Decided.ReadIndexIn(leader.Engine, Group, isWritable: leader.Node.RefusesWrites is null) is { } index
-            ? Verdict.Current(index.Last, [])
-            : await OrRedirectAsync(DecideAsync(Proposal.WithoutWrites(DatabaseName.Data, ProposalPurpose.Judge, [])));
-    }
+    public Task ConfirmReadAsync() => IsCurrent ? Task.CompletedTask : ConfirmAsync();
 
     public bool CommitNext(List<ReadOnlyMemory<byte>> log)
     {
         var (entry, outcome) = _inFlight.Dequeue();
-        if (entry is not null)
+        if (entry is { } bytes)
         {
-            log.Add(entry.Bytes);
-            leader.Take(entry);
+            log.Add(bytes);
+            leader.Take(bytes);
         }
 
-        leader.Wake();
-        return outcome.TrySetResult(EntryOutcome.Committed);
+        return outcome.TrySetResult(true);
+    }
+
+    /// <summary>Refuses new requests. False if the term is already ending.</summary>
+    public bool TryClose()
+    {
+        if (!IsLeading || Closing.IsCancellationRequested) return false;
+        _closing.Cancel();
+        return true;
+    }
+
+    /// <summary>Returns false if requests are still running.</summary>
+    public Task<bool> DrainAsync() => cluster.Calls.WaitAsync(() => _requests == 0, DrainMs, leader.Node);
+
+    public void Resign()
+    {
+        if (cluster.Setup.Voters > 1) cluster.Calls.Watch(ResignAsync());
     }
 
     public void End()
     {
         if (!IsLeading) return;
-        _ended.Cancel();
-        foreach (var (entry, outcome) in _inFlight) outcome.SetResult(entry is null ? EntryOutcome.Discarded : EntryOutcome.Unknown);
-        leader.Wake();
+        IsLeading = false;
+        _lost.Cancel();
+        _closing.Cancel();
+        foreach (var (_, outcome) in _inFlight) outcome.SetResult(false);
     }
 
-    public OperationError Resign(string reason)
+    /// <summary>The process has ended, so nothing that waits for the term continues.</summary>
+    public void Abandon() => IsLeading = false;
+
+    private async Task ResignAsync()
     {
-        cluster.Note($"{leader.Node} resigns, because it {reason}");
+        cluster.Note($"{leader.Node} resigns: {_process.Log.Lines.LastOrDefault()}");
+        await cluster.Calls.WaitAsync(() => false, 0, leader.Node);
         End();
-        return Unavailable(reason).Unwritten();
     }
 
-    public async Task RecoverAsync()
+    private Task<bool> EnqueueAsync(ReadOnlyMemory<byte>? entry)
     {
-        if (Decided.Last is null)
-            await AppendAsync(new Decision(DatabaseName.Data, default, new Stamp(0, AgreedOrigin.Of(NewId())), Group, 0).With([]));
-        var isReady = await cluster.Calls.WaitAsync(() => !IsLeading || Decided.IsAppliedIn(leader.Engine, Group), CatchUpDeadlineMs);
-        leader.Wake();
-        if (!isReady) throw Resign("lacks commits");
-    }
-
-    /// <summary>A leader whose clock has jumped uses the time of the majority.</summary>
-    public Task? PrepareAsync(CommitBatch batch, out double clusterTime)
-    {
-        clusterTime = Math.Abs(leader.Node.Skew) < SimulatedCluster.Second ? leader.Node.Now : cluster.Time;
-        return null;
-    }
-
-    public Task<EntryOutcome> ReplicateAsync(Decision entry, bool maySync) => AppendAsync(entry);
-
-    public Task<EntryOutcome> ConfirmAsync(bool hasSeenUncommitted) => AppendAsync(null);
-
-    private static Verdict Unwritten(string reason) =>
-        new(new Stamp(0, new NodeName("none")), new CommitResult.Rejected(CommitRejection.Stopping, reason));
-
-    private async Task<Verdict> InvalidateAndDecideAsync(Proposal proposal)
-    {
-        var table = ListAppendWorkload.Table;
-        if (!proposal.Request.Writes.Any(write => write.Table == table && write.Mode != WriteMode.Check)) return await DecideAsync(proposal);
-        var notice = Leases.Invalidate(table);
-        try
-        {
-            await cluster.Calls.WaitAsync(() => Leases.UnseenUntil(notice) <= cluster.Time, Leases.UnseenUntil(notice) - cluster.Time);
-            return await DecideAsync(proposal);
-        }
-        finally
-        {
-            if (IsLeading) Leases.Revalidate(table, Decided.Last?.Last ?? default);
-        }
-    }
-
-    private Task<EntryOutcome> AppendAsync(Decision? entry)
-    {
-        if (!IsLeading) return Task.FromResult(EntryOutcome.Discarded);
-        if (entry is not null && _inFlight.Any(item => item.Entry is not null)) cluster.Reach(Branch.EntriesPipelined);
-        var outcome = new TaskCompletionSource<EntryOutcome>();
+        var outcome = new TaskCompletionSource<bool>();
         _inFlight.Enqueue((entry, outcome));
         return outcome.Task;
     }
 
-    private sealed class Waiter(Proposal proposal, ICommitTerm term) : PendingProposal(proposal, term)
+    private void NoteLocks(ReadOnlyMemory<byte> call, ReadOnlyMemory<byte> answer)
     {
-        private readonly TaskCompletionSource<Verdict> _outcome = new();
-
-        public Task<Verdict> Outcome => _outcome.Task;
-
-        public override void Answer(Verdict verdict)
-        {
-            if (verdict.Result is CommitResult.Written) Proposal.OnCommitted?.Invoke();
-            _outcome.SetResult(verdict);
-        }
-
-        /// <summary>The client is told that nothing was written, so the oracles hold the machine to that.</summary>
-        public override void Redirect() => Answer(Unwritten(Redirected));
-
-        public override void LeaveInDoubt(string reason) => Fail(Unavailable(reason));
-
-        public override void Fail(Exception failure) => _outcome.SetException(failure);
+        if (LockCall.Read(call.Span) is not { Request: var request }) return;
+        var locks = string.Join(", ", request.Wanted.Select(one => $"{one.Mode} {one.Name.Kind} {one.Name.Table} {TracedState.Text(one.Key)}"));
+        var outcome = LockGrant.Read(answer.Span).Refusal?.ToString() ?? "granted";
+        cluster.Note($"session {TracedState.Text(request.Session)} at depth {request.Depth}: {request.Step} {locks} -> {outcome}");
     }
 }

@@ -1,22 +1,24 @@
+using Harper.Actors.Agreement;
+using Harper.Actors.Consensus;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
-using Harper.Core.Identity;
+using Xunit;
 
 namespace Harper.Tests.Simulation;
 
 /// <param name="Index">The number of log entries that it stands for.</param>
-internal sealed record RaftSnapshot(int Index, List<ReadOnlyMemory<byte>> Decisions);
+internal sealed record RaftSnapshot(int Index, ReadOnlyMemory<byte> Bytes);
 
-/// <summary>Runs the real commit state machine of one voter, on its node's writer.</summary>
+/// <summary>Passes the committed entries and snapshots to the real state machine of one voter, and runs its steps on the node's writer.</summary>
 internal sealed class SimulatedVoter(SimulatedCluster cluster, SimulatedNode node) : ICommitStore
 {
-    private double? _dueAt;
-
     public SimulatedNode Node => node;
 
     public IDatabaseEngine Engine => node.Engine;
 
-    public CommitMachine Machine { get; private set; } = NewMachine(cluster.Setup);
+    public SimulatedProcess Process => cluster.Get<SimulatedRaft>().ProcessOf(node);
+
+    public TablesMachine Machine => Process.Machine;
 
     /// <summary>The latest term in which it has led.</summary>
     public SimulatedTerm? Term { get; set; }
@@ -24,7 +26,7 @@ internal sealed class SimulatedVoter(SimulatedCluster cluster, SimulatedNode nod
     /// <summary>The number of log entries that the machine has been given.</summary>
     public int Applied { get; private set; }
 
-    public RaftSnapshot Snapshot { get; private set; } = new(0, []);
+    public RaftSnapshot Snapshot { get; private set; } = new(0, default);
 
     /// <summary>Null without <see cref="Feature.RaftLogs"/>.</summary>
     public SimulatedRaftLog? Log { get; } = cluster.Setup.Has(Feature.RaftLogs) ? new() : null;
@@ -38,58 +40,35 @@ internal sealed class SimulatedVoter(SimulatedCluster cluster, SimulatedNode nod
         return node.Commit(requests[^1]);
     }
 
-    public void Wake() => _dueAt = 0;
-
-    public void Tick()
-    {
-        if (Machine.Decided.HasWorkFor(Engine)) Wake();
-    }
-
     public bool Step()
     {
-        if (!(_dueAt <= cluster.Time)) return false;
-        _dueAt = null;
-        var dueInMs = Machine.Step(this, (long)cluster.Time);
-        _dueAt ??= cluster.Time + dueInMs;
+        if (!node.WriterTasks.TryDequeue(out var task)) return false;
+        task.Run(this);
         return true;
     }
 
-    public void Take(Decision entry)
-    {
-        Applied++;
-        Machine.Decided.Take(entry);
-        Wake();
-    }
+    public void Take(ReadOnlyMemory<byte> entry) =>
+        Assert.True(Machine.ApplyAsync([new AgreedEntry(++Applied, Term: 0, entry)], default).AsTask().IsCompletedSuccessfully);
 
     public bool TakeSnapshot()
     {
-        var saved = Machine.Decided.Save(Engine).ConvertAll(decision => decision.Bytes);
-        if (node.Commit(new CommitRequest.Sync()) is CommitResult.Rejected) return false;
-        Snapshot = new RaftSnapshot(Applied, saved);
+        var (index, saving) = (Applied, Machine.SnapshotAsync(default).AsTask());
+        while (!saving.IsCompleted) node.CommitAll();
+        if (saving.Exception?.InnerException is IOException) return false;
+        Snapshot = new RaftSnapshot(index, saving.Result);
         return true;
     }
 
     public void Install(RaftSnapshot snapshot)
     {
         (Snapshot, Applied) = (snapshot, snapshot.Index);
-        Machine.Decided.Restore(snapshot.Decisions.Select(bytes => Decision.Read(bytes)));
-        Wake();
+        Assert.True(Machine.RestoreAsync(snapshot.Bytes, default).AsTask().IsCompletedSuccessfully);
     }
 
-    public void Restart()
+    public void Stop()
     {
-        Term?.End();
+        Term?.Abandon();
         Log?.LosePower();
-        Machine = NewMachine(cluster.Setup);
-        Install(Snapshot);
+        Applied = Snapshot.Index;
     }
-
-    private static CommitMachine NewMachine(Setup setup) => new(DatabaseName.Data, setup.Has(Feature.SmallThresholds)
-        ? new CommitLimits
-        {
-            BatchProposals = setup.Pick("batch", 1, 2, 1000),
-            InFlightBytes = setup.Pick("in flight", 300, 1 << 20),
-            OverlapProposals = 2,
-        }
-        : CommitLimits.Default);
 }

@@ -17,7 +17,7 @@ internal static class Combinations
 
     /// <summary>These take no part in the first draw, so that older seeds keep their other features.</summary>
     private const Feature Later = Feature.Sql | ActiveActive | Feature.Sites | Feature.Publications | CounterRuns | RaftLogs | Swarm | UniqueAttribute
-        | WithheldWrites | LocalQuorum;
+        | WithheldWrites | LocalQuorum | Orders | Feature.Migrations;
     private const Feature Rules = SingleReplica | ShardByValue | GeoPinned | HotCounter;
     private const Feature Network = Partitions | Stalls | Crashes;
 
@@ -25,8 +25,9 @@ internal static class Combinations
     [
         (LargeTransactions, Ddl), (ShardedDdl, EventualDdl), (SingleReplica, Sharding), (TableFilters, Eventual),
         (ShardByValue | GeoPinned | HotCounter | GuardedShards, FullySharded), (GuardedShards | FilterChanges, Feature.Edges),
-        (OldRelease, Feature.Messages | FullySharded), (CopiesAtRest, HarperNodes), (RowLocks | ReadLeases, ListAppend),
-        (ActiveActive | Feature.Publications, Feature.Sql), (Feature.Sites, ActiveActive), (RaftLogs | LocalQuorum, Raft), (WithheldWrites, Feature.Edges),
+        (OldRelease, Feature.Messages | FullySharded), (CopiesAtRest, HarperNodes), (RowLocks, ListAppend), (ReadLeases, ListAppend | Feature.Sql),
+        (ActiveActive | Feature.Publications | Orders | Feature.Migrations, Feature.Sql), (Feature.Sites, ActiveActive),
+        (RaftLogs | LocalQuorum, Raft), (WithheldWrites, Feature.Edges),
     ];
 
     private static readonly Func<Setup, bool>[] Exclusions =
@@ -53,9 +54,6 @@ internal static class Combinations
         Apart(Line | TableFilters, Sharding | Attached | Purge | Drain | OlderFiles | RecreatedTables),
         Apart(Receivers | Chains, DataLoss | Drain | Raft),
         setup => setup.Has(OldRelease) && Apart(Feature.Messages, ~(Feature.Messages | OldRelease | Eventual | Network | Purge))(setup),
-
-        // The modelled large transactions hold no locks, so the leader would drop their intents. SQL sessions run the real ones.
-        Apart(LargeTransactions, Feature.Sql),
 
         // The oracle cannot tell the allowed outcomes of these from wrong ones.
         Apart(Sharding, OlderFiles | ColdStart | ClockJumps),

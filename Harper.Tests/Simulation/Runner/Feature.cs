@@ -83,6 +83,12 @@ public enum Feature : long
     /// <summary>The voters are so close to each other that the leader sends one Raft message at a time.</summary>
     LocalQuorum = 1L << 52,
 
+    /// <summary>The PostgreSQL sessions also use composite keys, triggers, deferred constraints, sequences, a queue, cursors and COPY.</summary>
+    Orders = 1L << 53,
+
+    /// <summary>The PostgreSQL sessions also add and drop the constraints of a table that is being written.</summary>
+    Migrations = 1L << 54,
+
     /// <summary>PostgreSQL sessions on tables of their own.</summary>
     Sql = 1L << 55,
 

@@ -30,8 +30,10 @@ internal sealed record Setup(int Seed, Feature Features)
         var random = new Setup(seed, Feature.None).RandomFor("features");
         var features = seed % 8 == 0 ? Combinations.Draw(random) : Swarming.DrawFeatures(random);
 
-        // It is drawn last, so that older seeds keep their other features.
-        return new(seed, random.Next(3) == 0 ? Combinations.Add(features, Feature.LocalQuorum) : features);
+        // These are drawn last, so that older seeds keep their other features.
+        if (random.Next(3) == 0) features = Combinations.Add(features, Feature.LocalQuorum);
+        var application = random.GetItems([Feature.None, Feature.Orders, Feature.Migrations], 1)[0];
+        return new(seed, Combinations.Add(features, application));
     }
 
     public static Setup Parse(string text)

@@ -67,6 +67,11 @@ internal enum StepKind
     IsolateOneWay,
     WriteUnique,
     WriteWithheld,
+    TransferLeadership,
+    RunOrderSql,
+    ChangeOrderSchema,
+    WriteBesideMigration,
+    Migrate,
 }
 
 /// <summary>A step draws its node and its values from its own seed, so it stays the same when the shrinker removes other steps.</summary>

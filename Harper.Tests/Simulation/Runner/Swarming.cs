@@ -26,7 +26,7 @@ internal static class Swarming
     {
         var subjects = Subjects.SelectMany(subject => Enumerable.Repeat(subject.Tables, subject.Weight)).ToArray();
         var faultPercent = random.GetItems<int>([30, 100, 150], 1)[0];
-        var candidates = Array.FindAll(Enum.GetValues<Feature>(), feature => feature != LocalQuorum);
+        var candidates = Array.FindAll(Enum.GetValues<Feature>(), feature => feature is not (LocalQuorum or Orders or Feature.Migrations));
         var others = Array.FindAll(candidates, feature => 100 * random.NextDouble() < PercentOf(feature, faultPercent));
         random.Shuffle(others);
 

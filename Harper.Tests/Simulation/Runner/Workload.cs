@@ -29,7 +29,7 @@ internal abstract class Workload(SimulatedCluster cluster)
         yield return new OperatorSteps(cluster);
         yield return new MembershipSteps(cluster);
         if (setup.Has(Combinations.Raft)) yield return new SimulatedRaft(cluster);
-        if (setup.Has(Feature.ReadLeases)) yield return new SimulatedLeases(cluster);
+        if (setup.Has(Combinations.Raft)) yield return new SimulatedTransfers(cluster);
         if (setup.Has(Feature.Eventual)) yield return new EventualWorkload(cluster);
         if (setup.Has(Feature.Edges)) yield return new EdgeWorkload(cluster);
         if (setup.Has(Feature.WithheldWrites)) yield return new WithheldWriteWorkload(cluster);
@@ -41,6 +41,8 @@ internal abstract class Workload(SimulatedCluster cluster)
         if (setup.Has(Feature.ListAppend)) yield return new ListAppendWorkload(cluster);
         if (setup.Has(Feature.UniqueAttribute)) yield return new UniqueWorkload(cluster);
         if (setup.Has(Feature.Sql)) yield return new SqlWorkload(cluster);
+        if (setup.Has(Feature.Orders)) yield return new OrderWorkload(cluster);
+        if (setup.Has(Feature.Migrations)) yield return new MigrationWorkload(cluster);
         if (setup.Has(Feature.ActiveActive)) yield return new ActiveActiveWorkload(cluster);
         if (setup.Has(Feature.Sites)) yield return new SiteWorkload(cluster);
         if (setup.Has(Feature.Publications)) yield return new PublicationWorkload(cluster);
@@ -94,6 +96,8 @@ internal abstract class Workload(SimulatedCluster cluster)
 
     protected static CommitRequest.Schema Creation(TableName table) => new(
         [new SchemaEdit.CreateTable(new TableSpec(table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]))]);
+
+    protected SimulatedLeaderClient ClientOn(SimulatedNode node) => new(cluster, node);
 
     protected T Any<T>(IReadOnlyList<T> items) => items[Chance.Next(items.Count)];
 

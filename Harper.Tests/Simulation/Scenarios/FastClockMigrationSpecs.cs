@@ -89,7 +89,7 @@ public sealed class FastClockMigrationSpecs
         var leader = cluster.Get<SimulatedRaft>().Current!.Leader.Node;
         var node = cluster.Nodes.First(each => each != leader);
         var server = cluster.Get<SqlWorkload>().ServerOn(node);
-        server.RefreshMembers();
+        server.Process.RefreshMembers();
         var site = new Site(cluster, node, server.Rent());
         site.Run($"CREATE TABLE p (id int PRIMARY KEY, n int) {Local}; CREATE TABLE c (id int PRIMARY KEY, p int REFERENCES p ON DELETE CASCADE) {Local}");
         site.Run("INSERT INTO p VALUES (1, 1), (2, 1)");
@@ -103,7 +103,7 @@ public sealed class FastClockMigrationSpecs
     {
         public SqlAnswer Ask(string sql)
         {
-            var asking = Connection.AskAsync(sql, isExtended: false);
+            var asking = Connection.AskAsync(new SqlStatement(sql));
             Cluster.Until("the session answers", () => asking.IsCompleted);
             return asking.Result;
         }

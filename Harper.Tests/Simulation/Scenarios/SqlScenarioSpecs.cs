@@ -24,7 +24,7 @@ public sealed class SqlScenarioSpecs
 
         var catalog = node.Engine.Catalog;
         var drop = IntentResolution.Drop(catalog, WriteIntents.In(catalog));
-        cluster.Calls.Watch(term.DecideAsync(new Proposal(node.Name, [(drop.Writes[0].Table, [])], drop)));
+        cluster.Calls.Watch(term.Tables.CommitsOf(node.Name).DecideAsync(new Proposal(node.Name, [(drop.Writes[0].Table, [])], drop), default));
         cluster.Until("the intents are dropped", () => node.Engine.Catalog.Schema.IntentTables.IsEmpty);
 
         Assert.Equal("40001", Ask(cluster, client, "SELECT items FROM lists WHERE id = 7").State);
@@ -133,7 +133,7 @@ public sealed class SqlScenarioSpecs
             Ask(cluster, client, "BEGIN; CREATE TABLE q (id int PRIMARY KEY)");
             Assert.Null(Ask(cluster, other, $"BEGIN; ALTER TABLE p {action}").State);
 
-            var updating = client.AskAsync("UPDATE p SET n = n + 1 WHERE id = 1", isExtended: false);
+            var updating = client.AskAsync(new SqlStatement("UPDATE p SET n = n + 1 WHERE id = 1"));
             cluster.Pass(SimulatedCluster.Second);
             Assert.False(updating.IsCompleted);
             Assert.Null(Ask(cluster, other, "COMMIT").State);
@@ -149,18 +149,18 @@ public sealed class SqlScenarioSpecs
         Ask(cluster, client, "CREATE TABLE p (id int PRIMARY KEY, n int); INSERT INTO p VALUES (1, 0)");
         Assert.Null(Ask(cluster, other, "BEGIN; ALTER TABLE p SET (consistency = eventual, constraints = local)").State);
         Ask(cluster, client, "BEGIN");
-        var updating = client.AskAsync("UPDATE p SET n = n + 1 WHERE id = 1", isExtended: false);
+        var updating = client.AskAsync(new SqlStatement("UPDATE p SET n = n + 1 WHERE id = 1"));
         cluster.Pass(SimulatedCluster.Second);
         Assert.Null(Ask(cluster, other, "COMMIT").State);
 
         Assert.Equal("UPDATE 1", AnswerOf(cluster, updating).ToString());
         cluster.Pass(SimulatedCluster.Second);
-        Assert.DoesNotContain(cluster.Get<SimulatedRaft>().Current!.Locks.List(), held => held.Table == "p");
+        Assert.DoesNotContain(cluster.Get<SimulatedRaft>().Current!.Tables.Locks.List(), held => held.Table == "p");
         Assert.Null(Ask(cluster, client, "COMMIT").State);
     });
 
     private static SqlAnswer Ask(SimulatedCluster cluster, SimulatedConnection connection, string sql) =>
-        AnswerOf(cluster, connection.AskAsync(sql, isExtended: false));
+        AnswerOf(cluster, connection.AskAsync(new SqlStatement(sql)));
 
     private static SqlAnswer AnswerOf(SimulatedCluster cluster, Task<SqlAnswer> asking)
     {

@@ -32,6 +32,7 @@ internal sealed class SimulatedConnection : IDuplexPipe, IDisposable
 
     private readonly Pipe _requests = new(new PipeOptions(null, PipeScheduler.Inline, PipeScheduler.Inline, useSynchronizationContext: false));
     private readonly MemoryStream _replies = new();
+    private readonly SqlEncoder _encoder = new();
     private readonly SimulatedCluster _cluster;
     private readonly SimulatedServer _server;
     private readonly PgChannel _channel;
@@ -48,6 +49,9 @@ internal sealed class SimulatedConnection : IDuplexPipe, IDisposable
 
     public bool IsIdle { get; set; }
 
+    /// <summary>The session's <c>statement_timeout</c>.</summary>
+    public int TimeoutMs { get; set; }
+
     public PipeReader Input => _requests.Reader;
 
     public PipeWriter Output { get; }
@@ -56,11 +60,10 @@ internal sealed class SimulatedConnection : IDuplexPipe, IDisposable
 
     private bool IsReady => Replies.Span is [.., (byte)'Z', 0, 0, 0, 5, _];
 
-    public async Task<SqlAnswer> AskAsync(string sql, bool isExtended)
+    public async Task<SqlAnswer> AskAsync(SqlStatement statement, SqlProtocol protocol = SqlProtocol.Simple)
     {
         _replies.SetLength(0);
-        if (!isExtended) Send(Message('Q', sql));
-        else Send([.. Message('P', "", sql, (short)0), .. Message('B', "", "", 0, (short)0), .. Message('E', "", 0), .. Message('S')]);
+        Send(_encoder.Encode(statement, protocol));
         await _cluster.Calls.WaitAsync(() => IsReady || _server.HasEnded, double.PositiveInfinity);
         return IsReady ? ReadAnswer() : new SqlAnswer([], SqlAnswer.ConnectionLost, "the node has stopped");
     }
@@ -96,6 +99,7 @@ internal sealed class SimulatedConnection : IDuplexPipe, IDisposable
             var end = 1 + BinaryPrimitives.ReadInt32BigEndian(rest.Span[1..]);
             var message = new PgMessage((char)rest.Span[0], rest[5..end]);
             rest = rest[end..];
+            if (message.Kind == '1') _encoder.OnParsed();
             if (message.Kind == 'D') answer.Rows.Add(message.List(() => IntegersOf(message.Value())));
             if (message.Kind == 'C') answer = answer with { Text = message.Text() };
             if (message.Kind != 'E') continue;

@@ -16,6 +16,9 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
 
     private readonly int[] _pausesMs = cluster.Setup.Vary<int[]>("SQL pauses", [0, 0, 5, 30, 30, 300, 2000], [0, 5, 30, 100], [30, 300]);
 
+    private readonly SqlProtocol[] _protocols =
+        cluster.Setup.Pick<SqlProtocol[]>("SQL protocols", [SqlProtocol.Simple, SqlProtocol.Simple, SqlProtocol.Extended], [SqlProtocol.Prepared]);
+
     /// <summary>Some clients never pause, and so overtake the others.</summary>
     private readonly bool _pauses = cluster.Chance.Next(3) > 0;
     private readonly Random _chance = new(cluster.Chance.Next());
@@ -29,6 +32,8 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
 
     public async Task RunAsync()
     {
+        if (_connection.TimeoutMs != transaction.TimeoutMs)
+            await SendAsync(new SqlStatement($"SET statement_timeout = {_connection.TimeoutMs = transaction.TimeoutMs}"));
         transaction.Began = nextEvent();
         if (transaction.Mode == SqlMode.Autocommit) transaction.Done.Add(await CommitAsync(transaction.Plan[0]));
         else await EndAsync(await RunBlockAsync() ? transaction.Ending : SqlEnding.Rollback);
@@ -102,19 +107,21 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
         if (_pauses && _pausesMs[_chance.Next(_pausesMs.Length)] is > 0 and var pause) await cluster.Calls.WaitAsync(() => false, pause);
         var began = nextEvent();
         if (cluster.Trace is not null) cluster.Note($"{_connection.Name} {began}: {statement.Text}");
-        var answer = await _connection.AskAsync(statement.Text, isExtended: _chance.Next(3) == 0 && !statement.Text.Contains(';'));
+        var answer = await _connection.AskAsync(statement, _protocols[_chance.Next(_protocols.Length)]);
         var done = new Executed(statement, answer, began, nextEvent());
         if (cluster.Trace is not null) cluster.Note($"{_connection.Name} {done}");
         cluster.Observe(answer.Rows.Count + (uint)StableHash.Of(answer.State ?? answer.Text));
         if (answer.State == "40P01") cluster.Reach(Branch.SqlDeadlock);
+        if (answer.State == "57014") cluster.Reach(Branch.SqlTimedOut);
         if (answer.State is { } state && !IsExpected(statement, state))
-            Assert.Fail($"{statement.Text.Split(' ')[0]} fails unexpectedly: {answer.Text}\n{_connection.Name} {done}\n{string.Join('\n', server.Log.Lines)}");
+            Assert.Fail($"{statement.Text.Split(' ')[0]} fails unexpectedly: {answer.Text}\n{_connection.Name} {done}\n{string.Join('\n', server.Process.Log.Lines)}");
         return done;
     }
 
     private bool IsExpected(SqlStatement statement, string state) => Retryable.Contains(state) || statement.Errors.Contains(state) || state switch
     {
         SqlAnswer.ConnectionLost => server.HasEnded,
+        "57014" => transaction.TimeoutMs > 0,
         "55P03" => transaction.HasLockTimeout,
 
         // A large transaction sends its buffered rows to the leader at a savepoint, or before a further write or a rewrite.

@@ -6,12 +6,6 @@ namespace Harper.Tests.Simulation;
 /// </summary>
 internal sealed class SqlGenerator(SimulatedCluster cluster)
 {
-    public const string Schema = """
-        CREATE TABLE IF NOT EXISTS lists (id int PRIMARY KEY, items text NOT NULL);
-        CREATE TABLE IF NOT EXISTS parent (id int PRIMARY KEY, code int UNIQUE, stamp int);
-        CREATE TABLE IF NOT EXISTS child (stamp int PRIMARY KEY, parent int NOT NULL REFERENCES parent ON DELETE CASCADE, n int DEFAULT 0)
-        """;
-
     public static readonly string[] Tables = ["lists", "parent", "child"];
 
     private const int KeysInUse = 5, AppendsPerKey = 15, Parents = 3, Codes = 6, WriteChoices = 17;
@@ -32,6 +26,14 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
     private readonly int[] _favouriteWrites = cluster.Setup.RandomFor("SQL writes").GetItems<int>([.. Enumerable.Range(0, WriteChoices)], 4);
     private int _appends, _stamps;
 
+    public string Schema => $"""
+        CREATE TABLE IF NOT EXISTS lists (id int PRIMARY KEY, items text NOT NULL){Options};
+        CREATE TABLE IF NOT EXISTS parent (id int PRIMARY KEY, code int UNIQUE, stamp int){Options};
+        CREATE TABLE IF NOT EXISTS child (stamp int PRIMARY KEY, parent int NOT NULL REFERENCES parent ON DELETE CASCADE, n int DEFAULT 0){Options}
+        """;
+
+    private string Options => cluster.Setup.Has(Feature.ReadLeases) ? " WITH (read_leases = true)" : "";
+
     private Random Chance => cluster.Chance;
 
     /// <summary>Waits for all locks, and reads all rows.</summary>
@@ -47,7 +49,9 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
     public SqlTransaction Transaction()
     {
         var mode = OneIn(_usualModeOdds) ? _usualMode : Any(Enum.GetValues<SqlMode>());
-        var isReadOnly = OneIn(4);
+
+        // A leased table is invalid while it is written, so it is written less often.
+        var isReadOnly = cluster.Setup.Has(Feature.ReadLeases) ? !OneIn(4) : OneIn(4);
         var listPercent = Any(_listPercents);
         if (mode == SqlMode.Autocommit) return new SqlTransaction(mode, [Next()]);
 
@@ -151,6 +155,7 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
             < 5 => InsertAllParents(code),
             < 10 => InsertChildren(id),
             10 or 11 => new($"DELETE FROM parent WHERE id = {id}") { Deleted = [id], Locked = id },
+            12 when OneIn(5) => new("TRUNCATE parent, child") { Deleted = [.. Enumerable.Range(0, Parents)] },
             12 when OneIn(2) => new("DELETE FROM parent") { Deleted = [.. Enumerable.Range(0, Parents)] },
             12 => new($"DELETE FROM child WHERE parent = {id}") { Deleted = [id], KeepsParents = true },
             13 => new($"UPDATE parent SET code = {code} WHERE id = {id}") { Errors = Duplicate },

@@ -8,6 +8,9 @@ internal record SqlStatement(string Text)
     /// <summary>The SQLSTATEs that the statement itself can cause.</summary>
     public string[] Errors { get; init; } = [];
 
+    /// <summary>The rows of a COPY.</summary>
+    public string? Input { get; init; }
+
     /// <summary>Returns the ID and the items of each list that exists, after appending to it.</summary>
     public sealed record OnLists(string Text, int[] Keys, bool Locks, int? Appended = null) : SqlStatement(Text);
 
@@ -28,7 +31,7 @@ internal record SqlStatement(string Text)
     /// <summary>Returns all parents and children, and again those of one code and one parent. See <see cref="ConstraintOracle"/>.</summary>
     public sealed record Audit(string Text, int Code, int Parent) : SqlStatement(Text);
 
-    public sealed record Ddl(string Text) : SqlStatement(Text);
+    public record Ddl(string Text) : SqlStatement(Text);
 }
 
 /// <param name="Stamp">No other row ever has it.</param>

@@ -22,6 +22,9 @@ internal sealed class SqlTransaction(SqlMode mode, List<SqlStatement> plan)
 
     public bool HasLockTimeout { get; init; }
 
+    /// <summary>Its <c>statement_timeout</c>, or 0. A commit that is cancelled must have no effect.</summary>
+    public int TimeoutMs { get; set; }
+
     /// <summary>The SQLSTATEs that a replicated change can cause as late as the commit.</summary>
     public string[] CommitErrors { get; init; } = [];
 
@@ -55,8 +58,9 @@ internal sealed class SqlTransaction(SqlMode mode, List<SqlStatement> plan)
 
     public override string ToString()
     {
-        var statements = string.Join("; ", plan.Select(statement => statement is SqlStatement.Audit ? "audit" : statement.Text));
-        return mode == SqlMode.Autocommit ? statements : $"{Opening}; {statements}; {Ending.ToString().ToUpperInvariant()}";
+        var statements = string.Join("; ", plan.Select(statement => statement is SqlStatement.Audit or OrderStatement.ReadAll ? "audit" : statement.Text));
+        var text = mode == SqlMode.Autocommit ? statements : $"{Opening}; {statements}; {Ending.ToString().ToUpperInvariant()}";
+        return TimeoutMs == 0 ? text : $"{text} (with a timeout of {TimeoutMs} ms)";
     }
 }
 

@@ -48,12 +48,6 @@ internal sealed class ActiveActiveWorkload(SimulatedCluster cluster) : Workload(
     public override void CreateTables(SimulatedNode first) =>
         Cluster.Calls.Watch(_creating = Sessions.CreateTablesAsync(first, Setup.Has(Feature.Sites) ? GoodsOfSites + Schema : Schema));
 
-    public override void Tick()
-    {
-        foreach (var node in _clients > 0 && Setup.Has(Feature.Join | Feature.Drain | Feature.NodeLoss) ? Nodes.FindAll(SqlWorkload.Serves) : [])
-            Sessions.ServerOn(node).RefreshMembers();
-    }
-
     public override void Recovered()
     {
         _oracle.MarkReplicated();
@@ -105,8 +99,8 @@ internal sealed class ActiveActiveWorkload(SimulatedCluster cluster) : Workload(
     {
         var node = AnyNode(each => qualifies(each) && Array.TrueForAll(Tables, table => each.Engine.Catalog.Schema.Table(table) is not null));
         if (node is null || !_creating.IsCompleted || _clients >= MostClients) return null;
-        Sessions.ServerOn(node).RefreshMembers();
-        var transactions = Enumerable.Range(0, count).Select(_ => generate(node)).ToList();
+        Sessions.ServerOn(node).Process.RefreshMembers();
+        var transactions = Enumerable.Range(0, count).Select(_ => Sessions.WithTimeout(generate(node))).ToList();
         foreach (var transaction in transactions) Cluster.Calls.Watch(RunAsync(node, transaction));
         return $"on {node}: {string.Join("\n  ", transactions)}";
     }

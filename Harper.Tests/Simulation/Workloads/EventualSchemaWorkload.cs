@@ -137,7 +137,7 @@ internal sealed class EventualSchemaWorkload(SimulatedCluster cluster) : Workloa
         var catalog = node.Engine.Catalog;
         var change = Declaring.Changing(catalog, _ => after).HavingReceived(catalog.Schema, node.Engine.Positions);
         _inFlight++;
-        var result = await Cluster.Get<SimulatedRaft>().CommitAsync(node, [.. change.Writes, .. rows]);
+        var result = await ClientOn(node).CommitAsync([.. change.Writes, .. rows]);
         _inFlight--;
         return result;
     }

@@ -113,7 +113,7 @@ internal sealed class EventualUpdateWorkload(SimulatedCluster cluster) : Workloa
         async Task CommitAsync()
         {
             _isCreating = true;
-            await Cluster.Get<SimulatedRaft>().CommitAsync(node, [.. change.Writes]);
+            await ClientOn(node).CommitAsync([.. change.Writes]);
             _isCreating = false;
         }
     }

@@ -29,12 +29,11 @@ internal sealed class ListAppendWorkload(SimulatedCluster cluster) : Workload(cl
 
     public override IEnumerable<StepSource> Steps => [new(StepKind.AppendToLists, 30, Begin)];
 
-    private SimulatedRaft Raft => Cluster.Get<SimulatedRaft>();
-
     public override void CreateTables(SimulatedNode first)
     {
         var table = Declaring.Table(Table.Value).WithColumn(new("v", new ColumnType(TypeFamily.Text)));
-        Cluster.Calls.Watch(Raft.CommitAsync(first, Declaring.Changing(first.Engine.Catalog, schema => schema.With(table)).Writes));
+        if (Setup.Has(Feature.ReadLeases)) table = table with { ReadLeases = true };
+        Cluster.Calls.Watch(ClientOn(first).CommitAsync(Declaring.Changing(first.Engine.Catalog, schema => schema.With(table)).Writes));
     }
 
     public override string? FindDifference() => _clients > 0 ? "A transaction on lists never ends" : null;
@@ -89,16 +88,23 @@ internal sealed class ListAppendWorkload(SimulatedCluster cluster) : Workload(cl
     private async Task<TransactionOutcome> RunOptimisticAsync(SimulatedNode node, List<ListStep> plan, List<ListStep> done)
     {
         var isLocal = plan.TrueForAll(step => step.Appended is null) && Chance.Next(4) > 0;
-        var mustAsk = isLocal && Cluster.Find<SimulatedLeases>()?.Covers(node) != true;
-        if ((mustAsk && !await Raft.CatchUpAsync(node)) || !Serves(node)) return TransactionOutcome.Aborted;
+        var mustAsk = isLocal && !HasReadLease(node);
+        if ((mustAsk && !await ClientOn(node).CatchUpAsync()) || !Serves(node)) return TransactionOutcome.Aborted;
         var writes = plan.ConvertAll(step => Execute(node, step, done));
         return isLocal ? TransactionOutcome.Committed : await CommitAsync(node, new CommitRequest.Local([.. writes], "client"));
+    }
+
+    private bool HasReadLease(SimulatedNode node)
+    {
+        if (!Setup.Has(Feature.ReadLeases) || !Cluster.Get<SimulatedRaft>().ProcessOf(node).Tables.Leases.Cover(node.Name, [Table])) return false;
+        if (Cluster.Get<SimulatedRaft>().Current!.Leader.Node != node) Cluster.Reach(Branch.LeasedRead);
+        return true;
     }
 
     /// <summary>Locks each list before it reads it, and writes without conditions. So only the locks keep the history serializable.</summary>
     private async Task<TransactionOutcome> RunWithLocksAsync(SimulatedNode node, List<ListStep> plan, List<ListStep> done)
     {
-        var holder = new LockHolder(new SimulatedLockService(Cluster, node), Cluster.NextGuid());
+        var holder = new LockHolder(ClientOn(node), Cluster.NextGuid());
         List<LocalWrite> writes = [];
         try
         {
@@ -114,7 +120,10 @@ internal sealed class ListAppendWorkload(SimulatedCluster cluster) : Workload(cl
             }
 
             // The commit of a reader must also find its locks still held.
-            return await CommitUnderLocksAsync(node, holder, writes is [] ? [Put(Keys, [])] : writes);
+            var result = await ClientOn(node).CommitAsync(writes is [] ? [Put(Keys, [])] : writes, holder);
+            if (result is not CommitResult.Written) return result is null ? TransactionOutcome.Unknown : TransactionOutcome.Aborted;
+            Cluster.Reach(Branch.CommittedUnderLocks);
+            return TransactionOutcome.Committed;
         }
         catch (OperationError)
         {
@@ -123,36 +132,6 @@ internal sealed class ListAppendWorkload(SimulatedCluster cluster) : Workload(cl
         finally
         {
             holder.EndTransaction();
-        }
-    }
-
-    private async Task<TransactionOutcome> CommitUnderLocksAsync(SimulatedNode node, LockHolder holder, List<LocalWrite> writes)
-    {
-        await holder.BeginTurnAsync(default);
-        try
-        {
-            while (!holder.HasLost)
-            {
-                var locks = holder.Next(new LockRequest(LockStep.Commit));
-                switch (await Raft.CommitAsync(node, new CommitRequest.Local([.. writes], "client") { Locks = locks }))
-                {
-                    case CommitResult.Written:
-                        holder.OnWritten(locks, wasRetried: false);
-                        Cluster.Reach(Branch.CommittedUnderLocks);
-                        return TransactionOutcome.Committed;
-                    case CommitResult.Rejected { Message: nameof(LockRefusal.NewLeader) }:
-                        await holder.ReclaimAsync(default);
-                        break;
-                    case var other:
-                        return other is null ? TransactionOutcome.Unknown : TransactionOutcome.Aborted;
-                }
-            }
-
-            return TransactionOutcome.Aborted;
-        }
-        finally
-        {
-            holder.EndTurn();
         }
     }
 
@@ -172,7 +151,7 @@ internal sealed class ListAppendWorkload(SimulatedCluster cluster) : Workload(cl
         var name = new WriteName($"{++_events}", (long)Cluster.Time, IsInDoubt: false);
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
-            switch (await Raft.CommitAsync(node, request with { Name = name with { IsInDoubt = attempt > 0 } }))
+            switch (await ClientOn(node).CommitAsync(request with { Name = name with { IsInDoubt = attempt > 0 } }))
             {
                 case CommitResult.Written:
                     Cluster.Reach(Branch.ListAppended);

@@ -60,7 +60,7 @@ internal sealed class PublicationWorkload(SimulatedCluster cluster) : Workload(c
         if (!_publishing.IsCompleted || !node.AcceptsWrites || schema.Table(SqlGenerator.Tables[0]) is null) return null;
         var canPublish = schema.Table(eventual) is { } table && PublicationDeclaration.CanInclude(table);
         LocalWrite[] writes = [Publication(SimulatedConsumer.Publication, SqlGenerator.Tables), Publication(eventual, canPublish ? [eventual] : [])];
-        Cluster.Calls.Watch(_publishing = Cluster.Get<SimulatedRaft>().CommitAsync(node, [.. writes]));
+        Cluster.Calls.Watch(_publishing = ClientOn(node).CommitAsync([.. writes]));
         return $"publishes on {node}";
     }
 

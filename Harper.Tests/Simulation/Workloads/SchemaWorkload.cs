@@ -93,7 +93,7 @@ internal sealed class SchemaWorkload : Workload
 
         async Task ReadAsync()
         {
-            if (!await Cluster.Get<SimulatedRaft>().CatchUpAsync(node)) return;
+            if (!await ClientOn(node).CatchUpAsync()) return;
             if (_oracle.StateOn(node)?.Depth < known.Depth) Assert.Fail($"A linearizable read is stale\n{ReplicationTrace.Text(node)}");
             Check(node);
         }

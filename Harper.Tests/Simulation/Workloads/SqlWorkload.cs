@@ -10,13 +10,16 @@ namespace Harper.Tests.Simulation;
 /// <summary>Concurrent clients send SQL to real PostgreSQL sessions on voters, non-voters and leaves.</summary>
 internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
 {
+    /// <summary>The tables of all workloads that use its sessions.</summary>
+    public static readonly string[] AllTables = [.. SqlGenerator.Tables, .. ActiveActiveWorkload.Tables, .. OrderGenerator.Tables, .. MigrationWorkload.Tables];
+
     private readonly int _mostClients = cluster.Setup.Vary("SQL clients", 6, 6, 12);
     private readonly bool _provokesConflicts = cluster.Setup.Vary("SQL conflicts", false, true, true);
+    private readonly int[] _timeoutsMs = cluster.Setup.Pick<int[]>("SQL timeouts", [0], [0, 0, 0, 20, 100, 500, 3000]);
     private readonly Dictionary<SimulatedNode, SimulatedServer> _servers = [];
     private readonly List<SqlTransaction> _history = [], _running = [];
     private readonly Dictionary<SimulatedNode, DatabaseCatalog> _examined = [];
     private readonly SqlGenerator _generator = new(cluster);
-    private readonly ThreadGuard _guard = new();
     private Task _creating = Task.CompletedTask, _cleaning = Task.CompletedTask;
     private int _events;
 
@@ -26,7 +29,10 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
         new(StepKind.ChangeSqlSchema, 2, () => Begin(_generator.SchemaChange, 1)),
     ];
 
-    public override void CreateTables(SimulatedNode first) => Cluster.Calls.Watch(_creating = CreateTablesAsync(first, SqlGenerator.Schema));
+    /// <summary>Read leases can only be turned on while all nodes respond.</summary>
+    private string[] LeaseErrors => Setup.Has(Feature.ReadLeases) ? ["22000"] : [];
+
+    public override void CreateTables(SimulatedNode first) => Cluster.Calls.Watch(_creating = CreateTablesAsync(first, _generator.Schema));
 
     public override void Stopped(SimulatedNode node)
     {
@@ -42,6 +48,8 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
             var catalog = node.Engine.Catalog;
             if (node.RefusesWrites is not null || ReferenceEquals(_examined.GetValueOrDefault(node), catalog)) continue;
             _examined[node] = catalog;
+            if (WriteIntents.In(catalog).Any(table => WriteIntents.StateOf(table).IsCommitted && AllTables.Contains(table.Declaration!.Name)))
+                Cluster.Reach(Branch.SqlIntentsCommitted);
             if (catalog.HasIndexBuilds) node.Enqueue(new IndexBuilds.Slice(), _ => _examined.Remove(node));
         }
     }
@@ -55,18 +63,15 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
     /// <summary>Stands for <c>LeftStages</c>, which drops the staging table of a rewrite that was interrupted.</summary>
     public override void Tick()
     {
-        var raft = Cluster.Get<SimulatedRaft>();
         if (!_cleaning.IsCompleted || _running.Exists(transaction => transaction.Plan.Exists(statement => statement is SqlStatement.Ddl))) return;
-        var leader = raft.Current!.Leader.Node;
+        var leader = Cluster.Get<SimulatedRaft>().Current!.Leader.Node;
         if (StagesOn(leader).FirstOrDefault(name => !HiddenTables.HoldsIntents(name) && !HiddenTables.IsFence(name.Value)).Value is { } stage)
-            Cluster.Calls.Watch(_cleaning = raft.CommitAsync(leader, [SchemaRow.EndOf(stage)]));
+            Cluster.Calls.Watch(_cleaning = ClientOn(leader).CommitAsync([SchemaRow.EndOf(stage)]));
     }
-
-    public override void CheckStep() => _guard.Check();
 
     public override string? FindDifference()
     {
-        _guard.Check();
+        Cluster.Threads.Check();
         if (_running.Count > 0 || !_creating.IsCompleted) return $"A SQL session never ends\n{string.Join('\n', _running.Concat<object>(ListLocks()))}";
         return Nodes.Find(node => StagesOn(node).Any()) is { } node ? $"Intents or a staging table outlive their SQL transaction\n{node}" : null;
     }
@@ -83,7 +88,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
             foreach (var table in SqlGenerator.Tables) RowText.Scan(node, new TableName(table));
         }
 
-        _guard.Check();
+        Cluster.Threads.Check();
         IsolationOracle.Check(_history);
         ConstraintOracle.Check(_history);
     }
@@ -97,7 +102,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
 
     private IEnumerable<string> ListLocks()
     {
-        var ofLeader = (Cluster.Get<SimulatedRaft>().Current?.Locks.List() ?? []).Select(status => Describe("the leader", status));
+        var ofLeader = (Cluster.Get<SimulatedRaft>().Current?.Tables.Locks.List() ?? []).Select(status => Describe("the leader", status));
         return ofLeader.Concat(_servers.Values.SelectMany(server => server.Tables.LocalLocks.List().Select(status => Describe(server.Node, status))));
 
         static string Describe(object place, LockStatus status) => $"on {place}: {status.Owner} {(status.Blockers is null ? "holds" : "awaits")} "
@@ -106,7 +111,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
 
     private static IEnumerable<TableName> StagesOn(SimulatedNode node) =>
         from table in node.Engine.Catalog.Hidden.Values
-        where HiddenTables.IsStage(table.Name.Value) && SqlGenerator.Tables.Concat(ActiveActiveWorkload.Tables).Contains(table.Declaration?.Name)
+        where HiddenTables.IsStage(table.Name.Value) && AllTables.Contains(table.Declaration?.Name)
         orderby table.Id
         select table.Name;
 
@@ -116,7 +121,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
         for (; count > 0 && _running.Count < _mostClients && _creating.IsCompleted; count--)
         {
             if (AnyNode(each => Serves(each) && each.Engine.Catalog.Find(new TableName("lists")) is not null) is not { } node) break;
-            var transaction = generate();
+            var transaction = WithTimeout(generate());
             texts.Add($"on {node}: {transaction}");
             Cluster.Calls.Watch(RunAsync(node, transaction, () => ProvokeConflict(transaction)));
         }
@@ -128,11 +133,17 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
     {
         while (true)
         {
-            var creation = new SqlTransaction(SqlMode.Autocommit, [new SqlStatement(schema)]);
+            var creation = new SqlTransaction(SqlMode.Autocommit, [new SqlStatement(schema) { Errors = LeaseErrors }]);
             await RunAsync(node, creation);
             if (creation.Outcome == TransactionOutcome.Committed) return;
             await Cluster.Calls.WaitAsync(() => false, SimulatedCluster.Second);
         }
+    }
+
+    public SqlTransaction WithTimeout(SqlTransaction transaction)
+    {
+        transaction.TimeoutMs = Any(_timeoutsMs);
+        return transaction;
     }
 
     public SimulatedServer ServerOn(SimulatedNode node) => _servers.GetValueOrDefault(node) ?? (_servers[node] = new SimulatedServer(Cluster, node));
@@ -140,7 +151,7 @@ internal sealed class SqlWorkload(SimulatedCluster cluster) : Workload(cluster)
     /// <summary>Runs a transaction that the oracles of this workload do not see.</summary>
     public async Task SendAsync(SimulatedNode node, SqlTransaction transaction, Action? onPause = null)
     {
-        _guard.Enter();
+        Cluster.Threads.Enter();
         _running.Add(transaction);
         await new SqlClient(Cluster, ServerOn(node), transaction, () => ++_events) { OnPause = onPause }.RunAsync();
         _running.Remove(transaction);

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using Harper.Actors.Agreement;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -16,8 +18,6 @@ internal sealed class StagedTransactions(SimulatedCluster cluster, SchemaOracle 
     private Task _running = Task.CompletedTask, _cleaning = Task.CompletedTask;
 
     public bool IsBusy => !_running.IsCompleted || !_cleaning.IsCompleted;
-
-    private SimulatedRaft Raft => cluster.Get<SimulatedRaft>();
 
     public bool BeginRewrite(SimulatedNode node, ModelTable source, DatabaseSchema after, TableDeclaration target)
     {
@@ -36,37 +36,19 @@ internal sealed class StagedTransactions(SimulatedCluster cluster, SchemaOracle 
         return $"a large transaction writes {table.Name}: {string.Join(' ', texts)}";
     }
 
-    /// <summary>Does what the leader does in the background: it resolves committed intents, and drops abandoned staging tables.</summary>
+    /// <summary>Stands for <c>LeftStages</c>, which drops the staging table of a rewrite that was interrupted.</summary>
     public void CleanUp()
     {
-        if (IsBusy || Raft.Current is not { IsLeading: true, Leader.Node: { Replica.ServesAllReads: true } leader } term) return;
-        var stages = leader.Engine.Catalog.Hidden.Values.Where(table => HiddenTables.IsStage(table.Name.Value) && IsOwn(table));
-        if (stages.MinBy(table => table.Id) is { } stage) cluster.Calls.Watch(_cleaning = CleanUpAsync(term, stage));
+        if (IsBusy || cluster.Get<SimulatedRaft>().Current is not { IsLeading: true, Leader.Node: { Replica.ServesAllReads: true } leader }) return;
+        var catalog = leader.Engine.Catalog;
+        if (catalog.Hidden.Values.Where(IsOfRewrite).MinBy(table => table.Id) is not { } stage) return;
+        cluster.Calls.Watch(_cleaning = ClientOn(leader).CommitAsync(IntentResolution.Drop(catalog, [stage])));
 
-        static bool IsOwn(TableDefinition table) => !SqlGenerator.Tables.Concat(ActiveActiveWorkload.Tables).Contains(table.Declaration?.Name);
+        static bool IsOfRewrite(TableDefinition table) =>
+            HiddenTables.IsStage(table.Name.Value) && !HiddenTables.HoldsIntents(table.Name) && !SqlWorkload.AllTables.Contains(table.Declaration?.Name);
     }
 
-    private async Task CleanUpAsync(SimulatedTerm term, TableDefinition stage)
-    {
-        var leader = term.Leader.Node;
-        var drop = IntentResolution.Drop(leader.Engine.Catalog, [stage]);
-        for (var resolution = new IntentResolution([stage]); stage.Declaration!.Intents is { IsCommitted: true } && !resolution.IsComplete;)
-        {
-            // The work ends with the term, because a restart may have rolled the leader's files back.
-            if (!term.IsLeading) return;
-            using var view = leader.OpenView();
-            if (resolution.Next(view) is { Writes.IsEmpty: false } batch && !await DecideAsync(batch)) return;
-        }
-
-        await DecideAsync(drop);
-
-        async Task<bool> DecideAsync(CommitRequest.Local request)
-        {
-            var deciding = term.DecideAsync(new Proposal(leader.Name, [(request.Writes[0].Table, [])], request));
-            await cluster.Calls.WaitAsync(() => deciding.IsCompleted, 10 * SimulatedCluster.Second);
-            return deciding.IsCompleted && await deciding is { Result: CommitResult.Written } verdict && await Raft.WaitForAsync(leader, verdict.Last);
-        }
-    }
+    private SimulatedLeaderClient ClientOn(SimulatedNode node) => new(cluster, node);
 
     private async Task RewriteAsync(SimulatedNode node, ModelTable source, DatabaseSchema after, TableDeclaration target)
     {
@@ -79,7 +61,7 @@ internal sealed class StagedTransactions(SimulatedCluster cluster, SchemaOracle 
         // The declaration of the staging table comes with its first rows.
         var writes = source.Rows.Select(row => rewritten.Put(row.Key, row.Value, into: stage)).Prepend(begin);
         foreach (var batch in writes.Chunk(cluster.Chance.Next(1, 6)))
-            if (await Raft.CommitAsync(node, batch) is not CommitResult.Written) return;
+            if (await ClientOn(node).CommitAsync(batch) is not CommitResult.Written) return;
 
         for (var attempt = 0; attempt < CommitAttempts && !isRolledBack; attempt++)
         {
@@ -92,26 +74,44 @@ internal sealed class StagedTransactions(SimulatedCluster cluster, SchemaOracle 
         }
     }
 
+    /// <summary>The leader drops uncommitted intents as soon as their lock is free.</summary>
     private async Task WriteIntentsAsync(SimulatedNode node, ModelTable table, Dictionary<int, ImmutableDictionary<int, int>?> changes)
     {
-        var (owner, name) = (cluster.NextGuid(), HiddenTables.IntentsOf(table.Name, cluster.NextGuid()));
-        var state = new IntentState(owner, 0, node.Engine.Catalog.Schema.Versions[table.Declaration.RowKey], "client");
+        var name = HiddenTables.IntentsOf(table.Name, cluster.NextGuid());
+        var version = node.Engine.Catalog.Schema.Versions[table.Declaration.RowKey];
+        var holder = new LockHolder(ClientOn(node), cluster.NextGuid());
+        try
+        {
+            var request = new LockRequest(LockStep.Take) { Wanted = [WantedLock.OfIntents(node.Name, name, isOwner: true)] };
+            if (!(await holder.TakeAsync(node.Name, request, null, default)).IsServed) return;
+            if (oracle.StateOn(node) != oracle.Latest || oracle.Latest.Tables.GetValueOrDefault(table.Name) != table) return;
+            await WriteIntentsAsync(node, holder, name, new IntentState(cluster.NextGuid(), 0, version, "client"), table, changes);
+        }
+        finally
+        {
+            holder.EndTransaction();
+        }
+    }
+
+    private async Task WriteIntentsAsync(
+        SimulatedNode node, LockHolder holder, TableName name, IntentState state, ModelTable table, Dictionary<int, ImmutableDictionary<int, int>?> changes)
+    {
         var declared = table.Declaration.Emptied() with { StagedAs = name.Value, Intents = state };
-        if (!await oracle.CommitAsync(node, oracle.Latest.Tables, [new SchemaRow(declared.RowKey, declared).ToWrite()])) return;
+        if (!await oracle.CommitAsync(node, oracle.Latest.Tables, [new SchemaRow(declared.RowKey, declared).ToWrite()], holder: holder)) return;
         if (node.Engine.Catalog.Hidden.GetValueOrDefault(name) is not { } intents) return;
 
         foreach (var batch in changes.Select(change => IntentOf(change.Key, change.Value)).Chunk(cluster.Chance.Next(2, 6)))
         {
             batch[0] = batch[0] with { Condition = new WriteCondition { UnmodifiedSince = AgreedOrigin.LatestIn(node.Engine.Positions.Through) } };
-            if (await Raft.CommitAsync(node, batch) is not CommitResult.Written) return;
+            if (await ClientOn(node).CommitAsync(batch, holder, LockStep.Write) is not CommitResult.Written) return;
         }
 
         for (var attempt = 0; attempt < CommitAttempts; attempt++)
         {
             if (oracle.StateOn(node)?.Tables is not { } tables || !tables.TryGetValue(table.Name, out var now)) return;
             var changed = changes.Aggregate(now, (all, change) => all.With(change.Key, change.Value));
-            var commit = new OwnIntents(owner, [intents], []).Writes;
-            if (!await oracle.CommitAsync(node, tables.SetItem(table.Name, changed), commit, mayConflict: true)) continue;
+            var commit = new OwnIntents(state.Owner, [intents], []).Writes;
+            if (!await oracle.CommitAsync(node, tables.SetItem(table.Name, changed), commit, mayConflict: true, holder)) continue;
             cluster.Reach(Branch.IntentsCommitted);
             return;
         }

@@ -74,7 +74,7 @@ internal sealed class UniqueWorkload(SimulatedCluster cluster) : Workload(cluste
     private async Task WriteAsync(SimulatedNode node, int key, ClientWrite write)
     {
         _clients++;
-        var result = await Cluster.Get<SimulatedRaft>().CommitAsync(node, [write.To(Table)]);
+        var result = await ClientOn(node).CommitAsync([write.To(Table)]);
         _clients--;
 
         var row = string.Join(' ', write.Values.Select(each => $"{each.Name}={each.Value}"));

@@ -137,9 +137,10 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         Interlocked.Exchange(ref _running, portal.Cancelling);
         if (_isTerminated) throw Terminated();
         if (closed.IsCancellationRequested) portal.Cancelling.Cancel();
-        var timeout = Transaction.Settings.Timeout("statement_timeout");
-        if (timeout is { } most) portal.Cancelling.CancelAfter(most);
-        return new RunningPortal(this, timeout is null ? null : portal.Cancelling);
+        if (Transaction.Settings.Timeout("statement_timeout") is not { } timeout) return new RunningPortal(this, timer: null);
+        var timer = Parts.Sql.Time.CreateTimer(
+            static cancelling => ((CancellationTokenSource)cancelling!).Cancel(), portal.Cancelling, timeout, Timeout.InfiniteTimeSpan);
+        return new RunningPortal(this, timer);
     }
 
     /// <summary>Each statement and each commit has the rights that the user has then. What was begun under others is given up.</summary>
@@ -302,11 +303,11 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         _lastHost = null;
     }
 
-    public readonly struct RunningPortal(PgSession? session, CancellationTokenSource? timed) : IDisposable
+    public readonly struct RunningPortal(PgSession? session, ITimer? timer) : IDisposable
     {
         public void Dispose()
         {
-            timed?.CancelAfter(Timeout.InfiniteTimeSpan);
+            timer?.Dispose();
             session?._running = null;
             session?.RecycleHost();
         }

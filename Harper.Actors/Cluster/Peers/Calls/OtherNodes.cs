@@ -32,6 +32,9 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
 
     public NodeName Self => view.Settings.Self;
 
+    /// <summary>Set by the simulator, which has no sockets.</summary>
+    internal Func<NodeName, byte[], TimeSpan, CancellationToken, Task<JsonElement>>? Network { get; init; }
+
     internal BlobPeers Blobs => new(board, this);
 
     /// <summary>Completes when the members are known after a start.</summary>
@@ -58,6 +61,10 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
     public bool Receives(NodeName peer, DatabaseName database, TableName table) =>
         view.Current.Plan.Find(peer)?.Dialled.Any(link => link.Database == database && link.Receives.Allows(table)) == true;
 
+    /// <summary>Whether all rows of all tables of a database come from the peer.</summary>
+    internal bool ReceivesAll(NodeName peer, DatabaseName database) =>
+        view.Current.Plan.Find(peer)?.Dialled.Any(link => link.Database == database && link.Rows is null && link.Receives == TableFilter.All) == true;
+
     /// <summary>Why this node and its peers are not in step; null: all are connected, and none is behind.</summary>
     public string? WhyNotInStep() => !Ready.IsCompleted ? $"{Self} is starting" : (
         from peer in view.Current.Plan.Peers.Values
@@ -73,10 +80,14 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
         select $"{problem} in the database '{link.Database}'").FirstOrDefault();
 
     /// <exception cref="PeerCallException">The peer cannot be reached, or answers with an error.</exception>
-    public Task<JsonElement> CallAsync(NodeName peer, object operation, TimeSpan deadline, CancellationToken cancellation) =>
-        UrlOf(peer) is { } url
-            ? calls.CallAsync(url, null, operation as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(operation, Json), deadline, cancellation)
+    public Task<JsonElement> CallAsync(NodeName peer, object operation, TimeSpan deadline, CancellationToken cancellation)
+    {
+        var request = operation as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(operation, Json);
+        if (Network is not null) return Network(peer, request, deadline, cancellation);
+        return UrlOf(peer) is { } url
+            ? calls.CallAsync(url, null, request, deadline, cancellation)
             : Task.FromException<JsonElement>(new PeerCallException("no address is known"));
+    }
 
     /// <summary>The same, but returns the failure. The answer is then undefined.</summary>
     internal async Task<(JsonElement Answer, PeerCallException? Failure)> TryCallAsync(

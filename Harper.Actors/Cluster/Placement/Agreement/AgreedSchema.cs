@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -18,7 +19,7 @@ internal static class AgreedSchema
     public static async ValueTask<string?> LackAsync(
         this Proposal proposal, IDatabaseDirectory databases, TimeSpan patience, TimeProvider time, CancellationToken cancellation)
     {
-        for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time, cancellation).ConfigureAwait(false))
+        for (var began = time.GetTimestamp(); ; await time.PauseAsync(Pause, cancellation).ConfigureAwait(false))
         {
             var lack = proposal.Lack(databases.Find(proposal.Database)?.Engine.Catalog);
             if (lack is null || time.GetElapsedTime(began) > patience) return lack;

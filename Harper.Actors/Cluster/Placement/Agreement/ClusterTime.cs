@@ -1,6 +1,3 @@
-using System.Diagnostics;
-using Harper.Actors.Cluster;
-using Harper.Actors.Peers;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -9,8 +6,7 @@ using Harper.Core.Time;
 namespace Harper.Actors.Agreement;
 
 /// <summary>The time of most members, by which the leader decides (<see cref="ClockVote"/>). They are asked again when this node's clock jumps.</summary>
-/// <param name="voters">A voter asks only these, since attached nodes may be many, and away for long.</param>
-internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumerable<NodeName>?> voters)
+internal sealed class ClusterTime(AgreementParts parts)
 {
     private static readonly byte[] Question = """{"operation":"node_time"}"""u8.ToArray();
 
@@ -25,7 +21,7 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumera
     /// <summary>False if the members must be asked first, by <see cref="NowAsync"/>.</summary>
     public bool TryRead(out double now)
     {
-        var (own, known) = (clock.NowMs, _reading);
+        var (own, known) = (parts.Clock.NowMs, _reading);
         now = own + (known?.CorrectionMs ?? 0);
         return known is not null && !known.HasJumped(own) && known.Age < (known.IsConfirmed ? Again : AgainInDoubt);
     }
@@ -35,12 +31,12 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumera
     {
         if (TryRead(out var now)) return now;
         var known = _reading;
-        var hasJumped = known?.HasJumped(clock.NowMs) == true;
+        var hasJumped = known?.HasJumped(parts.Clock.NowMs) == true;
         var reading = await ReadAsync().ConfigureAwait(false);
         if (reading.IsUnheard && known is { IsUnheard: false })
         {
             if (hasJumped)
-                throw new OperationError(503, $"Nothing was written, because the clock of {others.Self} has jumped and no member tells it the time")
+                throw new OperationError(503, $"Nothing was written, because the clock of {parts.Others.Self} has jumped and no member tells it the time")
                     .Unwritten();
             reading = reading with { CorrectionMs = known.CorrectionMs, IsUnheard = false };
         }
@@ -52,7 +48,7 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumera
     /// <summary>The time, if a majority has told it; otherwise null.</summary>
     public async Task<double?> OfMajorityAsync()
     {
-        if (!others.Ready.IsCompleted) return null;
+        if (!parts.Others.Ready.IsCompleted) return null;
         try
         {
             var now = await NowAsync().ConfigureAwait(false);
@@ -66,13 +62,16 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumera
 
     private async Task<Reading> ReadAsync()
     {
-        var (at, ticks) = (clock.NowMs, Stopwatch.GetTimestamp());
-        List<Task<double?>> open = [.. (voters() ?? others.Deciding).Select(peer => AheadAsync(peer, at, ticks))];
+        var (at, ticks) = (parts.Clock.NowMs, parts.Time.GetTimestamp());
+
+        // A voter asks only the other voters, since attached nodes may be many, and away for long.
+        List<Task<double?>> open = [.. (parts.Voters() ?? parts.Others.Deciding).Select(peer => AheadAsync(peer, at, ticks))];
         var (nodes, heard) = (open.Count + 1, new List<double>());
         while (open.Count > 0 && !ClockVote.Confirms(heard, nodes))
         {
             var next = Task.WhenAny(open);
-            if (2 * (heard.Count + 1) > nodes) await ((Task)next).WaitAsync(ForTheRest).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (2 * (heard.Count + 1) > nodes)
+                await ((Task)next).WaitAsync(ForTheRest, parts.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (2 * (heard.Count + 1) > nodes && !next.IsCompleted) break;
             var answer = await next.ConfigureAwait(false);
             open.Remove(answer);
@@ -80,7 +79,7 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumera
         }
 
         var isConfirmed = ClockVote.Confirms(heard, nodes);
-        return new Reading(at, ticks, isConfirmed ? 0 : ClockVote.Correction(heard), isConfirmed, IsUnheard: nodes > 1 && heard.Count == 0)
+        return new Reading(parts.Time, at, ticks, isConfirmed ? 0 : ClockVote.Correction(heard), isConfirmed, IsUnheard: nodes > 1 && heard.Count == 0)
         {
             HasMajority = 2 * (heard.Count + 1) > nodes,
         };
@@ -89,18 +88,18 @@ internal sealed class ClusterTime(OtherNodes others, IClock clock, Func<IEnumera
     /// <summary>Null: the peer does not answer in time.</summary>
     private async Task<double?> AheadAsync(NodeName peer, double at, long ticks)
     {
-        var (answer, failure) = await others.TryCallAsync(peer, Question, Deadline, default).ConfigureAwait(false);
+        var (answer, failure) = await parts.Others.TryCallAsync(peer, Question, Deadline, default).ConfigureAwait(false);
         if (failure is not null) return null;
         var theirs = answer.GetProperty("time").GetProperty("current").GetDouble();
-        return new ClockReading(at, at + Stopwatch.GetElapsedTime(ticks).TotalMilliseconds, theirs).AheadMs;
+        return new ClockReading(at, at + parts.Time.GetElapsedTime(ticks).TotalMilliseconds, theirs).AheadMs;
     }
 
     /// <param name="At">This node's clock when the timer stood at <paramref name="Ticks"/>.</param>
-    private sealed record Reading(double At, long Ticks, double CorrectionMs, bool IsConfirmed, bool IsUnheard)
+    private sealed record Reading(TimeProvider Time, double At, long Ticks, double CorrectionMs, bool IsConfirmed, bool IsUnheard)
     {
         public bool HasMajority { get; init; }
 
-        public TimeSpan Age => Stopwatch.GetElapsedTime(Ticks);
+        public TimeSpan Age => Time.GetElapsedTime(Ticks);
 
         public bool HasJumped(double now) => !ClockVote.IsSmall(now - At - Age.TotalMilliseconds);
     }

@@ -26,9 +26,6 @@ internal sealed partial class IntentResolver(
 
     private readonly ConcurrentDictionary<DatabaseName, bool> _running = new();
 
-    /// <summary>Starts background work.</summary>
-    public Func<Func<Task>, Task> Start { get; init; } = Task.Run;
-
     public static bool Concerns(Proposal proposal, Verdict verdict) =>
         proposal.ChangesSchema || verdict.Result is CommitResult.Rejected { BlockedBy: not null };
 
@@ -48,11 +45,15 @@ internal sealed partial class IntentResolver(
     public void Wake(IDatabaseHandle database, Stamp? decided = null)
     {
         if (database.Engine.Catalog.Schema is { IntentTables.IsEmpty: true, Fences.IsEmpty: true }) return;
-        if (_running.TryAdd(database.Name, true)) _ = Start(() => RunAsync(database, decided));
+        if (_running.TryAdd(database.Name, true)) _ = RunAsync(database, decided);
     }
 
     private async Task RunAsync(IDatabaseHandle database, Stamp? decided)
     {
+        // The request that has asked for the work must not wait for its first batch.
+        var started = new Wakeup(locks.Resume);
+        started.Set();
+        await started.Task.ConfigureAwait(false);
         try
         {
             if (decided is { } commit) await database.WaitForVersionAsync(commit, StepDeadline, lost).ConfigureAwait(false);

@@ -27,7 +27,7 @@ internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver drive
 
     public LeaderReadLeases Leases => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, driver.Decided, this, parts));
 
-    public LeaderSequences Sequences => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, driver.Decided.Name, parts.Databases, this));
+    public LeaderSequences Sequences => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, driver.Decided.Name, this, parts));
 
     private LeaderRecovery Recovery => field ??= new(lead, this, driver, parts);
 
@@ -108,7 +108,7 @@ internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver drive
         if (!driver.Machine.Queue.TryAdd(waiter, out var needsStep))
             waiter.Fail(Refusal("has more writes waiting than it can take: try again in a moment"));
         else if (needsStep) driver.Wake(isSmallWrite: !waiter.IsExclusive && proposal.Request.Bytes <= CommitQueue.SmallBytes);
-        return waiter.Outcome;
+        return parts.AwaitVerdict(waiter.Outcome);
     }
 
     private async Task<EntryOutcome> ConfirmAsync(bool hasSeenUncommitted)

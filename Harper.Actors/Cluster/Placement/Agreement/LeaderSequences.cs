@@ -1,5 +1,5 @@
 using Harper.Actors.Consensus;
-using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Constraints;
@@ -14,9 +14,9 @@ namespace Harper.Actors.Agreement;
 /// The <see cref="SequenceReserve"/>s of one database while this node leads. Draws and all that sets a counter reach the rounds in turns here, so a
 /// reserve ends at the stored counter. Any thread may use it.
 /// </summary>
-internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, IDatabaseDirectory databases, LeaderCommits commits)
+internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, LeaderCommits commits, AgreementParts parts)
 {
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly AsyncLock _turn = new(parts.ResumeWaiter);
     private readonly Dictionary<string, SequenceReserve> _reserves = [];
 
     /// <summary>The background draws whose values are not part of their reserves yet.</summary>
@@ -25,7 +25,7 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
     /// <summary>That of the latest round here, which names no later decision than an asker needs.</summary>
     private Stamp _last;
 
-    private static long NowMs => Environment.TickCount64;
+    private long NowMs => parts.Time.MonotonicMs();
 
     /// <summary>Whether a proposal may move or end a counter. The reservation of a range only advances it, which a reserve tolerates.</summary>
     public static bool Concerns(Proposal proposal) =>
@@ -42,7 +42,7 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
     {
         Task<Verdict> drawing;
         await lead.ConfirmReadAsync().ConfigureAwait(false);
-        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        await _turn.EnterAsync(cancellation).ConfigureAwait(false);
         try
         {
             // Whatever fails from here on leaves a gap.
@@ -60,7 +60,7 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
         }
         finally
         {
-            _turn.Release();
+            _turn.Exit();
         }
 
         // It has its place in the line, and further draws may share its round.
@@ -70,14 +70,14 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
     /// <summary>Makes all stored counters exact, for somebody who reads them.</summary>
     public async Task GiveBackAsync(CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        await _turn.EnterAsync(cancellation).ConfigureAwait(false);
         try
         {
             await GiveBackAsync(static _ => true, cancellation).ConfigureAwait(false);
         }
         finally
         {
-            _turn.Release();
+            _turn.Exit();
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
     /// <remarks>It must pass the locks before it waits for its turn, since a repeat may wait for the attempt that frees them.</remarks>
     public async Task<Verdict> DecideAsync(Proposal proposal, CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        await _turn.EnterAsync(cancellation).ConfigureAwait(false);
         try
         {
             await GiveBackAsync(static _ => true, cancellation).ConfigureAwait(false);
@@ -93,20 +93,20 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
         }
         finally
         {
-            _turn.Release();
+            _turn.Exit();
         }
     }
 
     /// <summary>Makes the counters of resting sequences exact, so that a later stop of this node leaves no gap.</summary>
     public async Task TendAsync()
     {
-        if (lead.IsQuorumDistant || !await _turn.WaitAsync(0).ConfigureAwait(false)) return;
-        await GiveBackAsync(static reserve => reserve.HasRested(NowMs), default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _turn.Release();
+        if (lead.IsQuorumDistant || !_turn.TryEnter()) return;
+        await GiveBackAsync(reserve => reserve.HasRested(NowMs), default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _turn.Exit();
     }
 
     private bool MayReserve(SequenceDeclaration sequence) =>
-        databases.Find(database)?.Engine.Catalog.Schema is { } schema && !SequenceReserve.IsDrawnInRounds(sequence, schema);
+        parts.Databases.Find(database)?.Engine.Catalog.Schema is { } schema && !SequenceReserve.IsDrawnInRounds(sequence, schema);
 
     private async Task<Verdict> GiveAsync(SequenceReserve reserve, int count, CancellationToken cancellation)
     {
@@ -127,7 +127,7 @@ internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, I
     {
         var sequence = reserve.Sequence;
         if (!lead.IsQuorumDistant || _refills.ContainsKey(sequence.Id) || !MayReserve(sequence)) return;
-        using var view = reserve.Given.IsGiven ? null : databases.Find(database)?.OpenView();
+        using var view = reserve.Given.IsGiven ? null : parts.Databases.Find(database)?.OpenView();
         var count = reserve.Refill(view is null ? reserve.Given : SequenceCounter.In(view, sequence));
         if (count > 0) _refills[sequence.Id] = (StoreAsync(SequenceCounter.Drawing(sequence, count), default), count);
     }

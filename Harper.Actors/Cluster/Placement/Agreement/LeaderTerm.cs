@@ -20,7 +20,7 @@ internal sealed class LeaderTerm(ILeadership lead, TablesMachine machine, Agreem
 
     public ILeadership Lead => lead;
 
-    public LeaderLocks Locks { get; } = LeaderLocks.Open(lead, parts.Time, mayHaveHolders: lead.EarlierTerm > 0 && parts.Others.All.Count > 0);
+    public LeaderLocks Locks { get; } = LeaderLocks.Open(lead, parts);
 
     private IntentResolver Intents => field ?? LazyInitializer.EnsureInitialized(ref field, () => new IntentResolver(
         Locks, (proposal, deadline) => CommitsOf(proposal.Database).DecideAsync(proposal, deadline), parts.Log, lead.Lost, lead.Closing));

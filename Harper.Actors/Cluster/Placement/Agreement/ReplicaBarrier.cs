@@ -21,9 +21,6 @@ internal sealed class ReplicaBarrier(MembershipView view, IDatabaseDirectory dat
     private static readonly TimeSpan PeerDeadline = TimeSpan.FromSeconds(15), ArrivalDeadline = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Calls <see cref="AnswerAsync"/> on a peer. The simulator replaces it.</summary>
-    public Func<NodeName, DatabaseName, Stamp, CancellationToken, Task<double>> AskPeer { get => field ?? CallAsync; set; }
-
     /// <returns>The members for which that has failed.</returns>
     public async Task<List<AbsentMember>> PassAsync(IDatabaseHandle database, CancellationToken cancellation)
     {
@@ -37,7 +34,8 @@ internal sealed class ReplicaBarrier(MembershipView view, IDatabaseDirectory dat
         {
             try
             {
-                var written = new Stamp(await AskPeer(peer, database.Name, commit, cancellation).ConfigureAwait(false), peer);
+                var version = await CallAsync(Operation, peer, database.Name, commit, PeerDeadline, cancellation).ConfigureAwait(false);
+                var written = new Stamp(version, peer);
                 var hasArrived = await database.WaitForVersionAsync(written, ArrivalDeadline, cancellation).ConfigureAwait(false);
                 return hasArrived ? null : new AbsentMember(peer, "this node has not received all its writes");
             }
@@ -96,9 +94,6 @@ internal sealed class ReplicaBarrier(MembershipView view, IDatabaseDirectory dat
         var (known, catalog) = (view.Current, databases.Find(name)?.Engine.Catalog);
         return !view.Ready.IsCompleted || known.Plan.Peers.Values.Any(peer => !AgreedFlows.LinkOf(known, peer, name, catalog).SessionReceives.IsNone);
     }
-
-    private Task<double> CallAsync(NodeName peer, DatabaseName database, Stamp commit, CancellationToken cancellation) =>
-        CallAsync(Operation, peer, database, commit, PeerDeadline, cancellation);
 
     internal sealed record AbsentMember(NodeName Name, string Reason, bool IsBehindHub = false)
     {

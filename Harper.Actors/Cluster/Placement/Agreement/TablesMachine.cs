@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Harper.Actors.Cluster;
 using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -28,7 +29,10 @@ internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes O
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
     /// <inheritdoc cref="LeaderLocks.Resume"/>
-    public Action<IThreadPoolWorkItem> ResumeWaiter { get; init; } = LeaderLocks.ResumeOnThreadPool;
+    public Action<IThreadPoolWorkItem> ResumeWaiter { get; init; } = Wakeup.OnThreadPool;
+
+    /// <summary>Returns the task that the sender of a proposal awaits. The simulator polls the verdict, which would resume on the thread pool.</summary>
+    public Func<Task<Verdict>, Task<Verdict>> AwaitVerdict { get; init; } = static verdict => verdict;
 
     /// <summary>Says where the reads continue that have shared a request to the leader.</summary>
     public TaskCreationOptions SharedReads { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
@@ -57,7 +61,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private readonly ShapeCache _shapes = new();
     private volatile LeaderTerm? _latestTerm;
 
-    public ClusterTime Time { get; } = new(parts.Others, parts.Clock, parts.Voters);
+    public ClusterTime Time { get; } = new(parts);
 
     public IEnumerable<DecidedChanges> Decided => _drivers.Values.Select(driver => driver.Decided);
 

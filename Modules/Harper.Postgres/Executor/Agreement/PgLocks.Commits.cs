@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Harper.Actors.Agreement;
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Actors.Operations;
 using Harper.Core.Agreement;
 using Harper.Core.Operations;
@@ -149,7 +150,7 @@ internal sealed partial class PgLocks
         try
         {
             await holder.TellReleasesAsync().ConfigureAwait(false);
-            await Task.Delay(BusyPause, parts.Sql.Time, cancellation).ConfigureAwait(false);
+            await parts.Sql.Time.PauseAsync(BusyPause, cancellation).ConfigureAwait(false);
         }
         finally
         {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Harper.Actors.Dispatch;
 using Harper.Core.Constraints;
 using Harper.Core.Operations;
 using Harper.Core.Sql.Postgres;
@@ -89,7 +90,7 @@ internal static class Restarts
                 var isConflict = reason is RestartReason.CommitConflict or RestartReason.DuplicateKey;
                 if (isConflict && TimeWorked() - workedBefore > parts.Sql.Operations.ReadDeadline) throw PgTransaction.Overtaken();
                 var waiting = reason == RestartReason.LockBusy ? transaction.IntentWaits.WaitAsync(error.BlockedBy!.Value, cancellation)
-                    : Task.Delay(isConflict ? NextPause() : IndexPause, time, cancellation);
+                    : time.PauseAsync(isConflict ? NextPause() : IndexPause, cancellation);
                 await waiting.ConfigureAwait(false);
                 if (!isConflict) workedBefore = TimeWorked();
                 continue;

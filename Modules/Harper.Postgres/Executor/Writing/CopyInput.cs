@@ -39,7 +39,8 @@ internal sealed class CopyInput(PgSession session, PgChannel channel, CopyFormat
     public async ValueTask WriteAsync(WriteLowering plan, StatementQueries queries, TableWriter writer)
     {
         // The check of a domain needs the session, and so cannot run on a second thread.
-        var parsesAhead = Steps is not null && plan.Inserted!.TrueForAll(column => column.Attribute.Column is { IsCompositeOrDomain: false });
+        var parsesAhead = Steps is not null && session.Parts.Limits.ParsesAhead
+            && plan.Inserted!.TrueForAll(column => column.Attribute.Column is { IsCompositeOrDomain: false });
         List<(object?[] Values, int Line)> parsed = [];
         await foreach (var piece in PiecesAsync().ConfigureAwait(false))
         {

@@ -38,6 +38,9 @@ internal sealed record PgLimits
     /// <summary>How long a statement waits for a lock if it has no <c>lock_timeout</c>.</summary>
     public TimeSpan LockWait { get; init; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>Whether a large COPY parses its next rows on a second thread. The simulator has only one.</summary>
+    internal bool ParsesAhead { get; init; } = true;
+
     /// <summary>The <c>statement_timeout</c> with which a session starts; zero: no limit.</summary>
     public TimeSpan Statement { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Actors.Membership;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
@@ -118,7 +119,7 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
     private async Task WaitForArrivalAsync(DatabaseName name, ReadIndex answer, CancellationToken cancellation)
     {
         IDatabaseHandle? database;
-        for (var began = Time.GetTimestamp(); (database = databases.Find(name)) is null; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
+        for (var began = Time.GetTimestamp(); (database = databases.Find(name)) is null; await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false))
             if (Time.GetElapsedTime(began) > ArrivalDeadline) throw Behind();
         if (await database.EndTablesAsync(answer.Drops).ConfigureAwait(false) is not null
             || !await database.WaitForVersionAsync(answer.Last, ArrivalDeadline, cancellation).ConfigureAwait(false))

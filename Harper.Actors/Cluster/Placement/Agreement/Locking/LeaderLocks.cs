@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Harper.Actors.Consensus;
+using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 
@@ -29,7 +30,7 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
     private long _sweptAt = time.MonotonicMs();
 
     /// <summary>Continues a request that has waited. It is called under a lock, so it must only queue the work.</summary>
-    public Action<IThreadPoolWorkItem> Resume { get; init; } = ResumeOnThreadPool;
+    public Action<IThreadPoolWorkItem> Resume { get; init; } = Wakeup.OnThreadPool;
 
     public int Waiters
     {
@@ -41,16 +42,15 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
 
     private long NowMs => time.MonotonicMs();
 
-    public static void ResumeOnThreadPool(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
-
-    /// <param name="mayHaveHolders">An earlier leader may have granted locks that other nodes still hold.</param>
-    public static LeaderLocks Open(ILeadership lead, TimeProvider time, bool mayHaveHolders)
+    public static LeaderLocks Open(ILeadership lead, AgreementParts parts)
     {
-        var (now, transferred) = (time.MonotonicMs(), lead.Handover?.States.Find(each => each.Topic == AgreedTopic.Tables));
+        // An earlier leader may have granted locks that other nodes still hold.
+        var mayHaveHolders = lead.EarlierTerm > 0 && parts.Others.All.Count > 0;
+        var (now, transferred) = (parts.Time.MonotonicMs(), lead.Handover?.States.Find(each => each.Topic == AgreedTopic.Tables));
         var opensAt = mayHaveHolders && transferred is null ? now + ReclaimMs : 0;
         var sessions = new LockSessions(lead.Term, lead.EarlierTerm, opensAt) { HeadStartMs = lead.IsQuorumDistant ? 0 : ReclaimMs / 2 };
         if (transferred is { Bytes: var state }) sessions.Import(state.Span, now);
-        return new LeaderLocks(sessions, time, lead.Closing);
+        return new LeaderLocks(sessions, parts.Time, lead.Closing) { Resume = parts.ResumeWaiter };
     }
 
     public List<LockStatus> List()
@@ -227,17 +227,6 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
     {
         await served.WaitAsync(TimeSpan.FromMilliseconds(milliseconds), time, closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (closing.IsCancellationRequested) throw new NotLeadingException();
-    }
-
-    /// <summary>Is set under the gate, and completes outside it.</summary>
-    private sealed class Wakeup(Action<IThreadPoolWorkItem> resume) : TaskCompletionSource, IThreadPoolWorkItem
-    {
-        public void Set()
-        {
-            if (!Task.IsCompleted) resume(this);
-        }
-
-        public void Execute() => TrySetResult();
     }
 
     /// <summary>Writes that have passed the gate, and are not decided yet. What only locks need is made when one asks, under the gate.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Consensus;
+using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
@@ -19,9 +20,9 @@ internal sealed class LeaderReadLeases(ILeadership lead, DecidedChanges decided,
     private readonly GrantedReadLeases _granted = new(parts.NewId(), decided.Leases, parts.Time.MonotonicMs());
 
     /// <summary>Held while the record in the Raft log is compared or changed.</summary>
-    private readonly SemaphoreSlim _recording = new(1);
+    private readonly AsyncLock _recording = new(parts.ResumeWaiter);
     private ReadLeaseRecord? _recorded;
-    private TaskCompletionSource? _notified, _acknowledged;
+    private Wakeup? _notified, _acknowledged;
 
     public bool AreInUse => !_granted.Tables.IsEmpty;
 
@@ -58,9 +59,9 @@ internal sealed class LeaderReadLeases(ILeadership lead, DecidedChanges decided,
         return tables is [] ? default : WaitForHoldersAsync(tables);
     }
 
-    private static void Signal(ref TaskCompletionSource? waiting) => Interlocked.Exchange(ref waiting, null)?.SetResult();
+    private static void Signal(ref Wakeup? waiting) => Interlocked.Exchange(ref waiting, null)?.Set();
 
-    private static Task Next(ref TaskCompletionSource? waiting) => (waiting ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    private Task Next(ref Wakeup? waiting) => (waiting ??= new(parts.ResumeWaiter)).Task;
 
     private async ValueTask<IDisposable?> WaitForHoldersAsync(List<TableName> tables)
     {
@@ -125,7 +126,7 @@ internal sealed class LeaderReadLeases(ILeadership lead, DecidedChanges decided,
 
     private async Task RecordAsync()
     {
-        await _recording.WaitAsync().ConfigureAwait(false);
+        await _recording.EnterAsync(default).ConfigureAwait(false);
         try
         {
             var wanted = parts.Databases.Find(decided.Name) is { } database ? ReadLeaseOption.TablesOf(database.Engine.Catalog) : [];
@@ -134,7 +135,7 @@ internal sealed class LeaderReadLeases(ILeadership lead, DecidedChanges decided,
         }
         finally
         {
-            _recording.Release();
+            _recording.Exit();
         }
     }
 

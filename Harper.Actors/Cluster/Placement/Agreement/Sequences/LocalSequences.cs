@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Actors.Membership;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
@@ -46,7 +47,7 @@ internal sealed class LocalSequences(AgreedTables tables, MembershipView view)
         while (Find(database, id) is { } sequence)
         {
             if (IsReady(database)) return sequence;
-            await Task.Delay(GatePause, Parts.Time, cancellation).ConfigureAwait(false);
+            await Parts.Time.PauseAsync(GatePause, cancellation).ConfigureAwait(false);
         }
 
         return null;

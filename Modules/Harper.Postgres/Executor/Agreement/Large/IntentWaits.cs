@@ -1,5 +1,6 @@
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
@@ -46,7 +47,7 @@ internal sealed class IntentWaits(PgParts parts, PgTransaction transaction)
             if (database.Engine.Catalog.Hidden.ContainsKey(intents)) return WaitAsync(database.Name, intents, cancellation);
         }
 
-        return Task.Delay(Pause, parts.Sql.Time, cancellation);
+        return parts.Sql.Time.PauseAsync(Pause, cancellation);
     }
 
     /// <summary>Waits for the owner on its lock, where deadlocks are detected, and then for the leader to resolve or drop the intents.</summary>
