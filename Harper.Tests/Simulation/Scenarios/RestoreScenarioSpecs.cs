@@ -1,3 +1,5 @@
+using Harper.Core.Commit;
+using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -19,4 +21,36 @@ public sealed class RestoreScenarioSpecs
         cluster.Pass(SimulatedCluster.Minute);
         Assert.Single(RowText.Scan(node, new("queue")));
     });
+
+    [Fact]
+    public void A_sole_voter_should_not_go_on_without_the_commits_that_another_replica_has()
+    {
+        var setup = Enumerable.Range(0, 100).Select(seed => new Setup(seed, Feature.ListAppend)).First(each => each.Voters == 1);
+        var history = History.Of(setup, running =>
+        {
+            var (cluster, voter) = (running.Cluster, running.Cluster.Nodes[0]);
+            var backup = voter.Backup();
+            Assert.IsType<CommitResult.Written>(Insert());
+            Recovery.Run(cluster);
+            Assert.True(cluster.Get<SimulatedRaft>().Voters[0].TakeSnapshot());
+
+            cluster.Isolate(voter);
+            cluster.Restart(voter, () => voter.SetBack(backup));
+            cluster.Pass(SimulatedCluster.Second);
+            var refusal = Assert.IsType<CommitResult.Rejected>(Insert());
+            Assert.Contains("may have them, and does not answer", refusal.Message, StringComparison.Ordinal);
+
+            Recovery.Run(cluster);
+            Assert.False(Insert() is CommitResult.Written { Done: [true] });
+
+            CommitResult? Insert()
+            {
+                var write = Declaring.Put(ListAppendWorkload.Table.Value, "only", ("v", "1")) with { Mode = WriteMode.Insert };
+                var inserting = new SimulatedLeaderClient(cluster, voter).CommitAsync([write]);
+                cluster.Until("the insert ends", () => inserting.IsCompleted);
+                return inserting.Result;
+            }
+        });
+        Assert.True(history.Failure is null, $"{history}");
+    }
 }

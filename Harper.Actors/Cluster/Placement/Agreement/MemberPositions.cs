@@ -21,6 +21,18 @@ internal sealed class MemberPositions(AgreedDatabases all)
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
+    private enum Witness
+    {
+        /// <summary>Must answer, and must have applied its Raft log.</summary>
+        Voter,
+
+        /// <summary>Must answer.</summary>
+        Replica,
+
+        /// <summary>Counts only if it answers.</summary>
+        Optional,
+    }
+
     public static uint[] OutlineOf(IDatabaseHandle database, TableDefinition table)
     {
         using var view = database.OpenView();
@@ -28,32 +40,31 @@ internal sealed class MemberPositions(AgreedDatabases all)
     }
 
     /// <summary>Why the leader must not begin a new origin; null: it may.</summary>
-    /// <param name="mustHearAll">False: a member that is away does not count.</param>
+    /// <param name="mustHearAll">False: the group has decided nothing yet, so a member that is away does not count.</param>
     /// <returns><c>IsBehind</c>: another member has more, and would be the better leader.</returns>
     public static async Task<(string Reason, bool IsBehind)?> WhyNotAnewAsync(
         AgreementParts parts, IDatabaseHandle database, DecidedChanges decided, bool mustHearAll)
     {
         var others = parts.Others;
-        var peers = mustHearAll ? parts.Voters() ?? others.Deciding : others.Deciding.Where(peer => others.ConnectionWith(peer) is not null
-            && database.Engine.Catalog.Tables.Values.All(table => !table.IsAgreed || others.Receives(peer, database.Name, table.Name)));
-        var obstacles = await Task.WhenAll(peers.Select(AskAsync)).ConfigureAwait(false);
+        var peers = mustHearAll ? WitnessesOfLoss(parts, database, decided) : ConnectedSenders(others, database);
+        var obstacles = await Task.WhenAll(peers.Select(witness => AskAsync(witness.Peer, witness.Kind))).ConfigureAwait(false);
         return obstacles.Where(obstacle => obstacle is not null).MaxBy(obstacle => obstacle?.IsBehind)
             ?? (decided.CanAdvance(database.Engine) ? ("it is still writing them", false) : null);
 
-        async Task<(string Reason, bool IsBehind)?> AskAsync(NodeName peer)
+        async Task<(string Reason, bool IsBehind)?> AskAsync(NodeName peer, Witness kind)
         {
             var (answer, failure) = await others.TryCallAsync(peer, new { Operation, Database = database.Name.Value }, Deadline, default).ConfigureAwait(false);
             if (failure is not null)
             {
                 // An older node does not know the operation, and has acknowledged nothing.
-                var isOlder = failure.SaysUnknown(Operation);
-                return isOlder || !mustHearAll ? null : ($"{peer} may have them, and does not answer ({failure.Message}). Start it, or remove it", false);
+                if (failure.SaysUnknown(Operation) || kind == Witness.Optional) return null;
+                return ($"{peer} may have them, and does not answer ({failure.Message}). Start it, or remove it", false);
             }
 
             var own = database.Engine.Positions.Through;
             if (TakenVersions.Read(answer.GetProperty(TakenVersions.Member))!.Any(theirs => theirs.Value > own.GetValueOrDefault(theirs.Key)))
                 return ($"they have not come from {peer} yet", true);
-            var hasReadLog = !mustHearAll || answer.GetProperty(Decided).GetDouble() == decided.Last!.Last.Version;
+            var hasReadLog = kind != Witness.Voter || answer.GetProperty(Decided).GetDouble() == decided.Last!.Last.Version;
             return hasReadLog && !answer.GetProperty(Applying).GetBoolean() ? null : ($"{peer} is still writing them", false);
         }
     }
@@ -98,5 +109,25 @@ internal sealed class MemberPositions(AgreedDatabases all)
             json.WriteEndObject();
             json.WriteEndObject();
         };
+    }
+
+    private static IEnumerable<(NodeName Peer, Witness Kind)> ConnectedSenders(OtherNodes others, IDatabaseHandle database) =>
+        from peer in others.Deciding
+        where others.ConnectionWith(peer) is not null
+        where database.Engine.Catalog.Tables.Values.All(table => !table.IsAgreed || others.Receives(peer, database.Name, table.Name))
+        select (peer, Witness.Optional);
+
+    /// <summary>
+    /// All voters may have lost a commit that another replica has, above all if there is only one voter. Leaves are often offline, so the leader
+    /// does not wait for them. After the drop of a database, the rows on other nodes are obsolete.
+    /// </summary>
+    private static IEnumerable<(NodeName Peer, Witness Kind)> WitnessesOfLoss(AgreementParts parts, IDatabaseHandle database, DecidedChanges decided)
+    {
+        var (others, deciding) = (parts.Others, parts.Others.Deciding.ToHashSet());
+        var voters = (parts.Voters() ?? others.Deciding).ToList();
+        var wasDropped = !decided.Drops.IsEmpty && database.VersionOf(decided.Last!.Last.Origin) == 0;
+        var replicas = others.All.Except(voters).Where(peer => !wasDropped && !others.IsOriginal(peer) && others.ReceivesAll(peer, database.Name));
+        return voters.Select(peer => (peer, Witness.Voter))
+            .Concat(replicas.Select(peer => (peer, deciding.Contains(peer) ? Witness.Replica : Witness.Optional)));
     }
 }
