@@ -1,3 +1,4 @@
+using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
@@ -182,7 +183,7 @@ internal sealed class IntentWriter(LargeScope scope, PgSession? session)
     private async Task SendAsync(List<LocalWrite> batch)
     {
         var time = scope.Parts.Sql.Time;
-        for (var began = time.GetTimestamp(); ; await Task.Delay(LeaderPause, time, scope.Cancellation).ConfigureAwait(false))
+        for (var began = time.GetTimestamp(); ; await time.PauseAsync(LeaderPause, scope.Cancellation).ConfigureAwait(false))
         {
             var writes = scope.Parts.Data.Writes.NewList();
             foreach (var write in batch) writes.Add(write);
