@@ -778,6 +778,20 @@ public sealed class RegressionSeedSpecs
     // A restored edge trimmed its log, and then removed a row that it had written below its lost versions.
     [InlineData("893361137:Ddl,Edges,SmallThresholds,Trim,Purge,Resync,Verify,Join,Restore,Partitions,Crashes,ClockJumps,ReadErrors,DiskRollback,"
         + "RaftLogs,Swarm")]
+    // Restored, repaired and rolled-back nodes brought back deleted values of a fully sharded table.
+    [InlineData("814545553:FullySharded,Trim,Purge,Partitions,Crashes,DiskRollback,Swarm")]
+    [InlineData("613960831:FullySharded,Leaves,Edges,Snapshots,SmallThresholds,Trim,Purge,Join,Restore,Partitions,Stalls,Crashes,Swarm")]
+    [InlineData("372343276:Eventual,FullySharded,ShardByValue,SmallThresholds,Trim,Purge,Restore,Partitions,Crashes,FullDisk,Corruption,CounterRuns,Swarm")]
+    [InlineData("372347021:Eventual,FullySharded,ShardByValue,GeoPinned,SmallThresholds,Trim,Purge,Join,Drain,Partitions,Crashes,ReadErrors,Corruption,"
+        + "DiskRollback,Swarm")]
+    [InlineData("353240124:Eventual,FullySharded,ShardByValue,HotCounter,DeferredSync,SmallThresholds,Trim,Purge,Partitions,Stalls,Crashes,ReadErrors,"
+        + "Corruption,DiskRollback,CounterRuns,Swarm")]
+    // A read ignored the rows of a restored replica that had already been checked.
+    [InlineData("552557010:FullySharded,ShardByValue,SmallThresholds,Purge,Resync,Restore,Partitions,Crashes,FullDisk,Swarm")]
+    // A repaired leaf restored sharded rows from its log, and kept them for good.
+    [InlineData("552529581:FullySharded,HotCounter,Leaves,OldRelease,Trim,Purge,Drain,Restore,Crashes,Corruption,Swarm")]
+    // A statement timeout during a large transaction's wait for a leader left the simulator's thread.
+    [InlineData("382478431:FullySharded,GeoPinned,OldRelease,Snapshots,SmallThresholds,Trim,Purge,Restore,Partitions,Crashes,FullDisk,Sql,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

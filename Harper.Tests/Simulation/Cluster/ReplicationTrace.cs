@@ -3,6 +3,8 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -51,16 +53,23 @@ internal static class ReplicationTrace
         {
             SchemaEdit.EnsureTable announced =>
                 $"announced {announced.Table.Name} of {announced.Table.Born - Start:0.###}, which began at {announced.Table.Began - Start:0.###}",
-            SchemaEdit.Route { Routing: { Layout: var layout } routing } =>
-                $"{routing.Mode} under {layout.Id % 1000} {layout.Rule.Json} on {string.Join(' ', layout.Nodes.Select(node => node.Name))} {routing.Loss}",
+            SchemaEdit.Route { Routing: { } routing } => Text(routing),
             _ => edit.GetType().Name,
         })),
         CommitRequest.Positions positions => string.Join(", ", positions.Updates),
         CommitRequest.TakeRows take => "takes "
             + string.Join(", ", take.Rows.Select(each => $"{Text(each.Key)} {RowText.Of(each.Row)} {Text(each.Row.Latest)}")),
-        CommitRequest.DropRows drop => "drops " + string.Join(", ", drop.Rows.Select(each => Text(each.Key))),
+        CommitRequest.DropRows drop => $"{(drop.Withholds ? "quarantines" : drop.WereDeleted ? "forgets" : "drops")} "
+            + string.Join(", ", drop.Rows.Select(each => Text(each.Key))),
         _ => request.ToString(),
     };
+
+    private static string Text(TableRouting routing)
+    {
+        var nodes = routing.Layout.Nodes.Select(node => $"{node.Name}/{StableHash.Of(node.Life) % 100}");
+        return $"{routing.Mode} under {routing.Layout.Id % 1000} {routing.Layout.Rule.Json} on {string.Join(' ', nodes)}, "
+            + $"relies on {string.Join(' ', routing.Relied.Select(layout => layout.Id % 1000))} {routing.Loss}";
+    }
 
     public static string Text(Change change) =>
         $"{change.Kind} {change.Table} {Text(change.Key)} "

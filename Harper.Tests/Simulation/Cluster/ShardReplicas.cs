@@ -13,6 +13,7 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     private readonly Dictionary<SimulatedNode, SimulatedHolder> _holders = [];
     private readonly Dictionary<SimulatedNode, TableRoles> _roles = [];
     private readonly List<SimulatedNode> _cores = [];
+    private (SimulatedNode Node, string? Life)? _rolledBack;
 
     /// <summary>The core nodes, including one that is gone but not yet removed.</summary>
     public List<SimulatedNode> Known => Cluster.Removed.IsEmpty ? _cores : _cores.FindAll(node => !Cluster.Removed.Contains(node.Self));
@@ -29,6 +30,17 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     public bool MayReportLoss { get; set; } = cluster.Setup.Has(Feature.NodeLoss);
 
     public bool ReportsLoss => _holders.Values.Any(holder => holder.Table.Routed.Routing?.Loss is not null);
+
+    /// <summary>A node that has failed for good is a replica until the others have rebalanced without it.</summary>
+    public bool AreAllReplicasRunning => Known.TrueForAll(Nodes.Contains) && Cluster.Cores.TrueForAll(node =>
+        (HolderOf(node)?.Table.Routed.Relied ?? []).All(layout => layout.Nodes.All(replica => Nodes.Exists(each => each.Self == replica.Name))));
+
+    /// <summary>A node that is cut off for long makes itself the only replica.</summary>
+    public bool HasLostOnlyReplica => Nodes.Exists(node => Cluster.FileLosses.Contains(node.Self)
+        && HolderOf(node)?.Table.Routed.Relied.Any(layout => layout.Nodes.Length == 1) == true);
+
+    /// <summary>A node whose disk was rolled back has not begun a new incarnation yet.</summary>
+    public bool HasUnnoticedRollback => _rolledBack is var (node, life) && Nodes.Contains(node) && HolderOf(node)?.Table.Life == life;
 
     private bool HasAttachedNodes => Setup.Has(Combinations.Attached | Feature.Harper4);
 
@@ -73,6 +85,15 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     public Task<ReadOnlyMemory<byte>> CallAsync(SimulatedHolder from, NodeName to, Func<SimulatedHolder, Task<ReadOnlyMemory<byte>>> handle) =>
         Cluster.Calls.CallAsync(from.Node, to, node => HolderOf(node) is { } holder ? handle(holder) : NoTable());
 
+    /// <summary>Called when a node has started on older files.</summary>
+    public void OnSetBack(SimulatedNode node, bool isTold)
+    {
+        SetBackNodes.Add(node.Self);
+        _rolledBack = isTold ? null : (node, HolderOf(node)?.Table.Life);
+    }
+
+    public override void Recovered() => _rolledBack = null;
+
     /// <summary>Begins or continues the handover of a draining node. True when it is complete.</summary>
     public bool HandOver(SimulatedNode node)
     {
@@ -114,16 +135,13 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     /// replicas of a row.
     /// </summary>
     public override void MayHaveLost(Func<TableName, Stamp, bool> isAtRisk) =>
-        MayReportLoss |= Setup.Has(Feature.SingleReplica) || Cluster.FileLosses.Distinct().Count() >= 3;
+        MayReportLoss |= Setup.Has(Feature.SingleReplica) || Cluster.FileLosses.Distinct().Count() >= 3 || HasLostOnlyReplica;
 
     public override void Tick()
     {
         foreach (var holder in Nodes.Select(HolderOf))
             for (var job = 0; job < holder?.Jobs; job++) holder.Work(job);
-
-        // A node that is cut off for long makes itself the only replica.
-        if (MayReportLoss || Cluster.FileLosses.Count == 0) return;
-        MayReportLoss = Nodes.Any(node => Cluster.FileLosses.Contains(node.Self) && HolderOf(node)?.Table.Routed.Routing?.Layout.Nodes.Length == 1);
+        MayReportLoss |= HasLostOnlyReplica;
     }
 
     public override string? FindDifference()
@@ -134,7 +152,9 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
         var isCalm = tables.TrueForAll(table =>
             table is { IsProven: true, IsBehind: false, Routing.Filters: true } && table.Layout.Id == tables[0].Layout.Id);
         if (!isCalm) return $"The nodes do not agree on a layout\n{string.Join('\n', tables.Select(Describe))}";
-        return ReportsLoss && !MayReportLoss ? "A loss of sharded rows is reported falsely" : null;
+
+        // The other replicas in the layout of a backup may have been drained or restored since.
+        return ReportsLoss && !MayReportLoss && SetBackNodes.Count == 0 ? "A loss of sharded rows is reported falsely" : null;
     }
 
     private static string Describe(RoutedTable table) =>

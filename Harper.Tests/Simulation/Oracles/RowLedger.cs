@@ -68,6 +68,19 @@ internal sealed class RowLedger(TableName table)
             entry.IsInDoubt |= !entry.IsReplicated && isAtRisk(table, entry.Stamp);
     }
 
+    /// <param name="isAtRisk">Takes a write of the key, and whether all replicas had it.</param>
+    public void Doubt(RecordKey key, Func<ClientWrite, bool, bool> isAtRisk)
+    {
+        foreach (var entry in EntriesOf(key)) entry.IsInDoubt |= isAtRisk(entry.Write, entry.IsReplicated);
+    }
+
+    /// <summary>An old version of the row may be back. The writes between it and the delete were purged with the tombstone.</summary>
+    public void DoubtUpToLastReplacement(RecordKey key)
+    {
+        var entries = EntriesOf(key);
+        foreach (var entry in entries.Take(entries.FindLastIndex(each => each.Write.Replaces) + 1)) entry.IsInDoubt = true;
+    }
+
     /// <summary>The last put or delete that a node has acknowledged; default: none.</summary>
     public Stamp LastReplacedBy(NodeName node, RecordKey key) =>
         EntriesOf(key).FindLast(entry => entry is { IsInDoubt: false, Write.Replaces: true } && entry.Stamp.Origin == node)?.Stamp ?? default;

@@ -38,7 +38,8 @@ internal static class Combinations
         Apart(CounterRuns, OldRelease),
 
         // The product documents a loss for these.
-        Apart(SingleReplica, NodeLoss),
+        Apart(SingleReplica, NodeLoss | OlderFiles),
+        Apart(OldRelease, DiskRollback),
         Apart(Feature.Messages, Copies | DataLoss | ColdStart | TableFilters | FilterChanges),
         Apart(EventualDdl | WithheldWrites, DataLoss | Drain),
         Apart(RecreatedTables | Expiry, ClockJumps),
@@ -56,10 +57,11 @@ internal static class Combinations
         setup => setup.Has(OldRelease) && Apart(Feature.Messages, ~(Feature.Messages | OldRelease | Eventual | Network | Purge))(setup),
 
         // The oracle cannot tell the allowed outcomes of these from wrong ones.
-        Apart(Sharding, OlderFiles | ColdStart | ClockJumps),
+        Apart(Sharding, ColdStart | ClockJumps),
+        Apart(Sharded, OlderFiles),
         Apart(RecreatedTables, DataLoss | Attached | Join | Drain | ColdStart),
         setup => setup.Has(Sharded) && Apart(Purge, Copies | Verify)(setup),
-        setup => setup.Has(FullySharded) && Apart(AsyncDurability, NodeLoss | Drain)(setup),
+        setup => setup.Has(FullySharded) && Apart(AsyncDurability, NodeLoss | Drain | OlderFiles)(setup),
     ];
 
     public static bool Allows(Setup setup) =>

@@ -14,7 +14,6 @@ internal sealed class MembershipSteps(SimulatedCluster cluster) : Workload(clust
         [Feature.Leaves, Feature.Edges, Feature.Receivers, Feature.Chains, Feature.Harper4, Feature.Harper5];
 
     private int _joins;
-    private bool _hasLostMember;
 
     public override IEnumerable<StepSource> Steps =>
     [
@@ -92,7 +91,7 @@ internal sealed class MembershipSteps(SimulatedCluster cluster) : Workload(clust
         if (!MayLeave(node) || !(Setup.Has(Feature.ColdStart) || faults.CanSpare(node))) return null;
 
         // With a second lost replica, some rows may be on no other node. The layout then waits until an operator removes both.
-        if (_hasLostMember && Setup.Has(Feature.FullySharded)) return null;
+        if (Cluster.Find<ShardReplicas>()?.AreAllReplicasRunning == false) return null;
         faults.LoseFiles(node);
 
         // An edge can get a copy of a sharded table only once the lost replica is removed.
@@ -100,7 +99,6 @@ internal sealed class MembershipSteps(SimulatedCluster cluster) : Workload(clust
         var isRemoved = Chance.Next(2) == 0 || Setup.Has(Feature.Purge | Feature.Drain) || blocksCopies;
         if (isRemoved) Cluster.Remove(node);
         else Cluster.Stop(node);
-        _hasLostMember |= !isRemoved;
         return isRemoved ? $"{node} fails for good, and is removed" : $"{node} fails for good";
     }
 

@@ -141,12 +141,17 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
         return $"read number {node.Disk.ReadsUntilError} from now fails on {node}";
     }
 
+    /// <summary>Two nodes can be all replicas of a sharded row, and one that is gone counts until it is removed.</summary>
+    private bool MaySetBack(SimulatedNode node) =>
+        (Cluster.Find<ShardReplicas>() is not { } shards || (!Cluster.HasLostFiles && shards.AreAllReplicasRunning)) && CanSpare(node);
+
     private string? Corrupt()
     {
-        if (AnyNode(CanSpare) is not { } node) return null;
+        if (AnyNode(MaySetBack) is not { } node) return null;
         LoseFiles(node);
         var crashes = Setup.Has(Feature.Swarm) && Chance.Next(3) == 0;
         Cluster.Restart(node, () => node.Corrupt(crashes));
+        Cluster.Find<ShardReplicas>()?.OnSetBack(node, isTold: true);
         return $"{node} loses a block of rows, and repairs its files{(crashes ? ", but crashes before it opens them" : "")}";
     }
 
@@ -160,13 +165,14 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
 
     private string? GoBack(bool isRestore)
     {
-        if (AnyNode(each => _backups.ContainsKey(each) && CanSpare(each)) is not { } node) return null;
+        if (AnyNode(each => _backups.ContainsKey(each) && MaySetBack(each)) is not { } node) return null;
         _backups.Remove(node, out var backup);
         LoseFiles(node);
 
         // A clock that jumps back can give a new write any version after the backup.
         if (Setup.Has(Feature.ClockJumps)) _reusable[^1] = _reusable[^1] with { From = Math.Min(node.Now, backup.OwnVersion) };
         Cluster.Restart(node, isRestore ? () => node.Restore(backup.Files) : () => node.SetBack(backup.Files));
+        Cluster.Find<ShardReplicas>()?.OnSetBack(node, isTold: isRestore);
         return isRestore ? $"{node} is restored from its backup" : $"the disk of {node} is rolled back to its backup";
     }
 }

@@ -45,6 +45,12 @@ internal sealed class FullyShardedWorkload : Workload
 
     private ShardReplicas Replicas => Cluster.Get<ShardReplicas>();
 
+    /// <summary>A replica whose disk was rolled back serves its old rows until a peer tells it.</summary>
+    private bool MayBeStale => Setup.Has(Combinations.OlderFiles) && Cluster.HasLostFiles;
+
+    /// <summary>It also lacks the rows that have moved to it since.</summary>
+    private bool MayLackRows => MayBeStale && (Setup.Has(Feature.DiskRollback) || Replicas.ReportsLoss || Replicas.HasLostOnlyReplica);
+
     private static IEnumerable<int> PermanentKeys => Enumerable.Range(FirstPermanent, Keys - FirstPermanent);
 
     public static CommitRequest.Schema Sharding(string rule) => new([new SchemaEdit.Spread(Table, ResidencyRule.Parse(rule))]);
@@ -72,6 +78,7 @@ internal sealed class FullyShardedWorkload : Workload
 
     private string? FindDifference(RecordKey key)
     {
+        if (Setup.Has(Combinations.OlderFiles)) ReadAlarms(key);
         var stored = Nodes.ToDictionary(node => node, node => RowText.Stored(node, Table, key));
         var replica = Cluster.Cores.Find(node => stored[node] is { HasValues: true }) ?? Nodes[0];
         var (row, text) = (stored[replica], RowText.Of(stored[replica]));
@@ -98,6 +105,18 @@ internal sealed class FullyShardedWorkload : Workload
         }
 
         return null;
+    }
+
+    /// <summary>A node that cannot tell whether a row was deleted keeps it with an alarm, or moves it to the quarantine (rule 47).</summary>
+    private void ReadAlarms(RecordKey key)
+    {
+        foreach (var engine in Nodes.Select(node => (IDatabaseEngine)node.Engine))
+        {
+            // For a geo-pinned table the alarm names no key.
+            if (engine.Doubted(engine.Catalog.Find(Table)!, Doubt.Restored, int.MaxValue).Exists(doubted => doubted.Length == 0 || doubted == key))
+                _ledger.DoubtUpToLastReplacement(key);
+            if (engine.Counts.QuarantinedTransactions > 0) _ledger.Doubt(key, (write, isReplicated) => !isReplicated && write.Mode != WriteMode.Delete);
+        }
     }
 
     /// <summary>A hub can have passed on the last writes of a lost node, which no replica has received.</summary>
@@ -190,9 +209,14 @@ internal sealed class FullyShardedWorkload : Workload
         var list = new WriteList(int.MaxValue, long.MaxValue);
         foreach (var write in writes) list.Add(write.To(Table));
 
+        var mayReadDeleted = Replicas.HasUnnoticedRollback;
         var result = await pipeline.RunAsync(new PendingWrite(holder.Node, list, "client", default, default));
+
+        // A patch keeps the deleted row that a rolled-back replica has served to it (known limits).
+        foreach (var write in writes.Where(each => !each.Replaces && (mayReadDeleted || Replicas.HasUnnoticedRollback)))
+            _ledger.DoubtUpToLastReplacement(write.Key);
         _ledger.Add(writes, result.Written);
-        if (result.Written is not { } written || holder.Table.Definition is not { IsRouted: true }) return result;
+        if (result.Written is not { } written || holder.Table.Definition is not { IsRouted: true } || MayLackRows) return result;
         foreach (var write in writes.Where((each, index) => !written.Done[index] && each.Key.CompareTo(KeyCodec.FromNumber(FirstPermanent)) >= 0))
             Assert.Fail($"The update of an existing sharded row is skipped\n{holder.Self}: {write}");
         return result;
@@ -215,11 +239,11 @@ internal sealed class FullyShardedWorkload : Workload
         foreach (var i in Enumerable.Range(0, keys.Count).Where(found.IsKnown))
         {
             Cluster.Reach(Branch.ShardedRead);
-            if (numbers[i] >= FirstPermanent && !(found[i] is { Alive: true } row && PartialRow.IsWhole(row.Value)))
+            if (numbers[i] >= FirstPermanent && !MayLackRows && !(found[i] is { Alive: true } row && PartialRow.IsWhole(row.Value)))
                 Assert.Fail($"A read returns a sharded row without its base\n{holder.Self}: {_ledger.StoryOf(keys[i])}");
 
             // A tombstone may be purged, and has no place where an attribute decides.
-            if (Setup.Has(Feature.Purge) || found[i] is null || found[i]!.Base >= own[i]) continue;
+            if (Setup.Has(Feature.Purge) || MayBeStale || found[i] is null || found[i]!.Base >= own[i]) continue;
             Assert.Fail($"A read misses its node's own write\n{holder.Self} read ({RowText.Of(found[i])}): {_ledger.StoryOf(keys[i])}");
         }
     }
@@ -235,7 +259,7 @@ internal sealed class FullyShardedWorkload : Workload
             found.AddRange(records.Select(record => record.Key));
         }
 
-        if (!found.SequenceEqual(found.Union(PermanentKeys.Select(key => KeyCodec.FromNumber(key))).Order()))
+        if (!MayLackRows && !found.SequenceEqual(found.Union(PermanentKeys.Select(key => KeyCodec.FromNumber(key))).Order()))
             Assert.Fail($"A scan of a sharded table is incomplete\n{holder.Self} found {string.Join(' ', found.Select(ReplicationTrace.Text))}");
     }
 

@@ -62,7 +62,10 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
         // Of the declarations, only those of stages are ever deleted.
         var subject = SchemaRow.SubjectOf(table.Name, row.Key);
         if (row.Table.IsSchema && !HiddenTables.IsStage(subject.Value)) return false;
-        var isComplete = row.Table.Rules.HasEveryKey && table is { IsThinned: false, WasDroppedAlone: false } && positions.Since is null;
+
+        // In a fully sharded table, the replicas have the changes that this node has settled.
+        var hasEveryRow = row.Table.Rules.HasEveryKey && !table.IsThinned;
+        var isComplete = (hasEveryRow || table.IsRouted) && !table.WasDroppedAlone && positions.Since is null;
         return isComplete && RepeatedChanges.IsCovered(positions, stamp, subject) && !RepeatedChanges.IsSetAside(group, stamp);
     }
 

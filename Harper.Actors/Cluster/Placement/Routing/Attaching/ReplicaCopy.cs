@@ -66,6 +66,10 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
         var areAll = asked.Length == members.Length;
         var versions = plan.Vector.Where(origin => members.Contains(origin.Key) || (!areAll && routed.Table.IsPeer(origin.Key))).ToImmutableDictionary();
         var headers = await AskAsync(versions).ConfigureAwait(false);
+
+        // The peer would keep a deleted row for good, because no log shows that it is removed again (rule 47).
+        if (headers.Find(Keeping.DeletedRows.MayBeOn) is { } restored)
+            throw new OperationError(502, $"{restored.Node} was restored, and has not yet removed the records that were deleted since");
         if (!(areAll ? Completeness.OfTable(headers, areAll) : RoutedReads.AreFresh(headers, some => Completeness.OfTable(some, areAll))))
             throw RoutedReads.Incomplete(routed, []);
 

@@ -18,7 +18,7 @@ namespace Harper.Actors.Routing.Keeping;
 /// holders have it on their disks. In a scattered table it first unites what all nodes have under the key. One object serves one step of the keeper.
 /// </summary>
 /// <param name="present">The other nodes of the layout that answer.</param>
-internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOnlySet<NodeName> present, CancellationToken cancellation)
+internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing, IReadOnlySet<NodeName> present, CancellationToken cancellation)
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
@@ -55,7 +55,7 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
                 var readAt = routed.Table.Database.Engine.Positions.Head;
                 var (items, expiry) = Read(keys, ref next);
                 await CompareAsync(items, onAway).ConfigureAwait(false);
-                if (DeletedRows.MayBeHere(routed, routing)) await ForgetAsync(items).ConfigureAwait(false);
+                if (DeletedRows.MayBeHere(routed, routing)) await ForgetAsync(items, expiry, onAway).ConfigureAwait(false);
                 if (Layout.IsScattered) await UniteAsync(items, expiry).ConfigureAwait(false);
                 await HandAsync(items).ConfigureAwait(false);
                 if (Layout.IsStrict && items.Find(LacksNodes) is { } waiting) onAway(waiting.Key, Nobody);
@@ -124,9 +124,7 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
             }
         }
 
-        var answers = await AskEachAsync(asked, (node, some) => AskToVouchAsync(
-            node, HandOver.Prints, HandOver.Write(KeysOf(some)), answer => HolderAnswer.ReadFingerprints(answer, some.Count))).ConfigureAwait(false);
-        foreach (var (node, some, prints) in answers)
+        foreach (var (node, some, prints) in await AskEachAsync(asked, FetchPrintsAsync).ConfigureAwait(false))
         {
             if (prints is null) routed.Table.Batches.LimitOf(node).OnFailure(some.Sum(item => item.Key.Length), routed.Table.Now);
             for (var i = 0; i < some.Count; i++)
@@ -137,53 +135,12 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
         }
     }
 
-    /// <summary>Takes the rows out of the items that must not be handed over.</summary>
-    private async Task ForgetAsync(List<Item> items)
-    {
-        var lone = items.FindAll(item => item is { Own.HasValues: true, Prints.Count: 0 });
-        if (lone.Count == 0) return;
-        var witnesses = new List<(RoutedHeader, double)>();
-        foreach (var node in present)
-        {
-            if (await AnswerOfAsync(node, HandOver.Forgotten, HandOver.Write(keys: [])).ConfigureAwait(false) is { Body.Length: 8 } answer)
-                witnesses.Add((answer.Header, new StoredReader(answer.Body).Double()));
-        }
-
-        if (witnesses.Count < present.Count) lone.ForEach(item => item.IsOpen = true);
-        var judge = new DeletedRows(routing, witnesses);
-        var doubted = lone.Where(item => !item.IsOpen && item.Own!.IsSeen(routed.Table.Now) && judge.IsInDoubt(item.Key, item.Own))
-            .ToLookup(item => DeletedRows.IsOld(routed, item.Own!));
-        if (doubted[false].ToList() is [_, ..] changed)
-        {
-            var request = new DoubtedRecords.Restored(routed.Table.Name, [.. KeysOf(changed)]);
-            await routed.Table.Database.CommitOrThrowAsync<CommitResult.Maintained>(request).ConfigureAwait(false);
-        }
-
-        await RemoveAsync(lone.FindAll(item => item.IsOpen || judge.WasDeleted(item.Key, item.Own!)), withholds: false).ConfigureAwait(false);
-        await RemoveAsync([.. doubted[true]], withholds: true).ConfigureAwait(false);
-    }
-
-    private async Task RemoveAsync(List<Item> deleted, bool withholds)
-    {
-        deleted.ForEach(item => item.United = null);
-        deleted.RemoveAll(item => item.IsOpen);
-
-        // A record of a scattered table may have moved to a node that is away. The table is walked again when that is back.
-        if (deleted.Count == 0 || (Layout.IsScattered && !AreAllPresent)) return;
-        var done = await KeeperAnswers.DropAsync(routed, routing, [.. deleted.Select(item => (item.Key, item.OwnPrint))], null, wereDeleted: true, withholds)
-            .ConfigureAwait(false);
-        for (var i = 0; i < deleted.Count; i++) deleted[i].IsOpen = done[i] == Handling.Refused;
-    }
-
     /// <summary>Fetches each form of a row that is not the own one, from one node that has it.</summary>
     private async Task UniteAsync(List<Item> items, ExpiryRule expiry)
     {
         var wanted = items.Where(item => !IsOnlyPartial(item)).SelectMany(item =>
             item.Prints.Where(form => form.Value != item.OwnPrint).DistinctBy(form => form.Value).Select(form => (form.Key, item)));
-        var answers = await AskEachAsync(wanted, (node, some) => AskAsync(
-            node, HandOver.Rows, HandOver.Write(KeysOf(some)),
-            answer => HandOver.ReadRows(answer, KeysOf(some)).DistinctBy(each => each.Key).ToDictionary())).ConfigureAwait(false);
-        foreach (var (node, some, rows) in answers)
+        foreach (var (node, some, rows) in await AskEachAsync(wanted, FetchRowsAsync).ConfigureAwait(false))
         {
             foreach (var item in some)
             {
@@ -258,6 +215,12 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
             return await AskAsync(node, HandOver.Drop, body, answer => HandOver.ReadOutcomes(answer, some.Count)).ConfigureAwait(false);
         }
     }
+
+    private Task<ulong[]?> FetchPrintsAsync(NodeName node, List<Item> items) =>
+        AskToVouchAsync(node, HandOver.Prints, HandOver.Write(KeysOf(items)), answer => HolderAnswer.ReadFingerprints(answer, items.Count));
+
+    private Task<Dictionary<RecordKey, Row>?> FetchRowsAsync(NodeName node, List<Item> items) => AskAsync(
+        node, HandOver.Rows, HandOver.Write(KeysOf(items)), answer => HandOver.ReadRows(answer, KeysOf(items)).DistinctBy(each => each.Key).ToDictionary());
 
     private static List<RecordKey> KeysOf(List<Item> items) => items.ConvertAll(item => item.Key);
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Harper.Actors.Residency;
+using Harper.Actors.Routing.Keeping;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -91,6 +92,9 @@ internal sealed class RoutedLookup
     /// </summary>
     private Dictionary<NodeName, List<int>>? _missed;
 
+    /// <summary>The whole rows of the nodes that were restored, by the index of their key. They may have been deleted since (rule 47).</summary>
+    private Dictionary<int, Row>? _restored;
+
     /// <summary>Some key was not known only because its nodes lack what the session has seen.</summary>
     private bool _isLate;
 
@@ -180,7 +184,7 @@ internal sealed class RoutedLookup
         var view = opened ?? own!;
         if (_routed.Table.In(view.Catalog) is not { } table) throw RoutedReads.Dropped(_routed.Table);
         foreach (var i in indexes)
-            if (view.ReadRow(table, _keys[i]) is { IsGoneHere: false } row) Unite(i, row);
+            if (view.ReadRow(table, _keys[i]) is { IsGoneHere: false } row) Unite(i, row, _own);
     }
 
     private async Task AskFirstHoldersAsync(List<int> open, TimeSpan patience)
@@ -238,6 +242,7 @@ internal sealed class RoutedLookup
             var headers = isNarrow ? all.FindAll(header => header.Node == _routed.Self || _layout.Holds(header.Node, _keys[i], null)) : all;
             var (isComplete, isFresh) = _layout.IsScattered ? ofTable
                 : Judge(headers, some => Completeness.OfKey(_keys[i], some, some.Count == members.Length), members.Length);
+            if (_restored?.GetValueOrDefault(i) is { } old && !CanDoWithoutRestored(_keys[i], headers)) Unite(i, old);
             _found.Known[i] = IsWhole(_found[i]) && (isFresh || IsVouched(i, headers));
             if (_found.Known[i]) continue;
             _isLate |= isComplete && !isFresh;
@@ -281,7 +286,7 @@ internal sealed class RoutedLookup
         for (var i = 0; i < results.Length; i++)
         {
             var ((node, share), (header, rows, failure)) = (asked[i], results[i]);
-            foreach (var (index, row) in rows) Unite(index, row);
+            foreach (var (index, row) in rows) Unite(index, row, header);
             if (header is null)
             {
                 _failures[node] = failure!;
@@ -322,6 +327,26 @@ internal sealed class RoutedLookup
         }
 
         return (header, rows, null);
+    }
+
+    private bool CanDoWithoutRestored(RecordKey key, List<RoutedHeader> headers)
+    {
+        var intact = headers.FindAll(header => !DeletedRows.MayBeOn(header));
+        return _layout.IsScattered ? Completeness.OfTable(intact, areAll: false) : Completeness.OfKey(key, intact, areAll: false);
+    }
+
+    /// <summary>A write would store the old values of a restored node for good, so they count only if the other nodes cannot answer.</summary>
+    private void Unite(int index, Row row, RoutedHeader? from)
+    {
+        if (from is null || !DeletedRows.MayBeOn(from))
+        {
+            Unite(index, row);
+            return;
+        }
+
+        var expiry = ExpiryRule.Of(_table);
+        (_restored ??= [])[index] = RowUnion.Of(_restored.GetValueOrDefault(index), row, expiry);
+        if (DeletedRows.RecentPartOf(row, _routed.Table.Now, expiry) is { } recent) Unite(index, recent);
     }
 
     private void Unite(int index, Row row) => _found[index] = _found[index] is { } known ? RowUnion.Of(known, row, ExpiryRule.Of(_table)) : row;

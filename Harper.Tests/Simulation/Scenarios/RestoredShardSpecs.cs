@@ -1,0 +1,102 @@
+using Harper.Core.Keys;
+using Harper.Core.Residency;
+using Harper.Core.Transactions;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Simulation;
+
+/// <summary>A restore or a repair must not bring back values of a fully sharded table whose tombstones were purged (rule 47).</summary>
+[Slow]
+public sealed class RestoredShardSpecs
+{
+    private static readonly int[] Keys = [.. Enumerable.Range(0, FullyShardedWorkload.FirstPermanent)];
+
+    private SimulatedCluster _cluster = null!;
+
+    private List<SimulatedNode> Nodes => _cluster.Nodes;
+
+    private ShardReplicas Replicas => _cluster.Get<ShardReplicas>();
+
+    [Fact]
+    public void A_key_that_was_patched_after_its_delete_should_not_get_the_deleted_values_back() => Run(Feature.None, () =>
+    {
+        var restore = BackUpAndDelete(Nodes[^1]);
+        WriteAll(Nodes[0], WriteMode.Patch, ("y", 2));
+        restore();
+        Assert.Equal(["y=2"], StoredRows());
+    });
+
+    [Fact]
+    public void A_patch_during_the_recovery_of_a_replica_should_not_keep_the_deleted_values() => Run(Feature.None, () =>
+    {
+        var restore = BackUpAndDelete(Nodes[^1]);
+        restore();
+        WriteAll(Nodes[^1], WriteMode.Patch, ("y", 2));
+        Assert.Equal(["y=2"], StoredRows());
+    });
+
+    [Fact]
+    public void A_repaired_leaf_should_not_restore_the_rows_that_its_replicas_have_received() => Run(Feature.Leaves, () =>
+    {
+        var leaf = Nodes.Find(node => node.Role == NodeRole.Leaf)!;
+        WriteAll(leaf, WriteMode.Put, ("x", 1));
+        DeleteAndPurge();
+
+        // Each repair loses another block of rows.
+        for (var repair = 0; repair < Keys.Length; repair++)
+        {
+            _cluster.Restart(leaf, () => leaf.Corrupt(crashes: false));
+            Assert.Empty(StoredRows());
+        }
+    });
+
+    private void Run(Feature features, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>
+    {
+        _cluster = cluster;
+        var rule = ResidencyRule.Parse("""{"copies":2}""").Json;
+        Nodes[0].Commit(FullyShardedWorkload.Sharding(rule));
+        cluster.Until("the rule has arrived", () => cluster.Cores.TrueForAll(node => Replicas.TableOn(node).Routing?.Layout.Rule.Json == rule));
+        Recovery.Run(cluster);
+        script();
+    });
+
+    /// <summary>Returns the action that restores the node.</summary>
+    private Action BackUpAndDelete(SimulatedNode node)
+    {
+        WriteAll(Nodes[0], WriteMode.Put, ("x", 1));
+        var backup = node.Backup();
+        DeleteAndPurge();
+        return () =>
+        {
+            _cluster.Restart(node, () => node.Restore(backup));
+            Replicas.OnSetBack(node, isTold: true);
+        };
+    }
+
+    private void DeleteAndPurge()
+    {
+        WriteAll(Nodes[0], WriteMode.Delete);
+        for (var round = 0; round < 4; round++)
+        {
+            _cluster.Pass(100 * SimulatedCluster.Second);
+            Nodes.ForEach(node => OperatorSteps.Purge(_cluster, node));
+        }
+
+        Assert.All(Nodes, node => Assert.DoesNotContain(Keys, key => RowText.Stored(node, FullyShardedWorkload.Table, KeyCodec.FromNumber(key)) is not null));
+    }
+
+    private void WriteAll(SimulatedNode node, WriteMode mode, params (string Name, int Value)[] values)
+    {
+        _cluster.Get<FullyShardedWorkload>().WriteNow(node, [.. Keys.Select(key => ClientWrite.Of(key, mode, values))]);
+        Recovery.Run(_cluster);
+    }
+
+    /// <summary>The different rows that any node has once the cluster has recovered.</summary>
+    private List<string> StoredRows()
+    {
+        Recovery.Run(_cluster);
+        var rows = from node in Nodes from key in Keys select RowText.Of(RowText.Stored(node, FullyShardedWorkload.Table, KeyCodec.FromNumber(key)));
+        return [.. rows.Where(row => row != "").Distinct()];
+    }
+}
