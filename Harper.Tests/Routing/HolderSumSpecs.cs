@@ -144,7 +144,7 @@ public sealed class HolderSumSpecs : IAsyncLifetime, IThresholdTrial
     {
         var (routed, former) = (RoutedCluster.Routed(South), RoutedCluster.Stored(North, 1)!);
         var moved = former with { Base = new Stamp(former.Base.Version + 1, former.Base.Origin), Value = Southern() };
-        return KeeperAnswers.TakeAsync(routed, routed.Layout, [(KeyCodec.FromNumber(1), moved)], TestContext.Current.CancellationToken);
+        return KeeperAnswers.TakeAsync(routed, routed.Layout, [(KeyCodec.FromNumber(1), moved)], null, TestContext.Current.CancellationToken);
     }
 
     private async Task AssertEachCountsOnceAsync()

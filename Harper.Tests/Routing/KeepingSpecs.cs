@@ -249,7 +249,7 @@ public sealed class KeepingSpecs
         await using var cluster = await StartAsync(2, OnTheFirstTwo);
         await WriteAsync(cluster[0], "insert", [new { id = 0 }], confirmations: 1);
         var (routed, row, ids) = (Routed(cluster[0]), Stored(cluster[0], 0)!, Enumerable.Range(1, 4 * HolderQuestion.MaxKeys));
-        await KeeperAnswers.TakeAsync(routed, routed.Layout, [.. ids.Select(id => (KeyCodec.FromNumber(id), row))], default);
+        await KeeperAnswers.TakeAsync(routed, routed.Layout, [.. ids.Select(id => (KeyCodec.FromNumber(id), row))], null, default);
         var shift = new KeeperShift(routed, routed.Routing!, stored: null);
 
         for (var step = 0; step < 40 && !shift.HasWalked; step++)
@@ -325,7 +325,7 @@ public sealed class KeepingSpecs
         foreach (var (routed, home, age) in new[] { (here, "one", 2000), (Routed(cluster[1]), "two", 1000) })
         {
             var row = new Row(new Stamp(routed.Table.Now - age, routed.Self), true, Records.Record(("home", home)), [], [], null);
-            await KeeperAnswers.TakeAsync(routed, routed.Layout, [(key, row)], default);
+            await KeeperAnswers.TakeAsync(routed, routed.Layout, [(key, row)], null, default);
         }
 
         var session = new LookupOptions { AtLeast = ImmutableDictionary<NodeName, double>.Empty.Add(new(cluster[1].Name), 0) };

@@ -792,6 +792,10 @@ public sealed class RegressionSeedSpecs
     [InlineData("552529581:FullySharded,HotCounter,Leaves,OldRelease,Trim,Purge,Drain,Restore,Crashes,Corruption,Swarm")]
     // A statement timeout during a large transaction's wait for a leader left the simulator's thread.
     [InlineData("382478431:FullySharded,GeoPinned,OldRelease,Snapshots,SmallThresholds,Trim,Purge,Restore,Partitions,Crashes,FullDisk,Sql,Swarm")]
+    // A restored leaf handed over a write from its backup again, after the row's tombstone had been purged.
+    [InlineData("421112615:Expiry,FullySharded,Leaves,DeferredSync,Trim,Purge,Resync,Drain,Restore,Partitions,ReadErrors,DiskRollback,NodeLoss,Swarm")]
+    // After a resumed copy from a rolled-back peer, an origin repeated a patch of a deleted sharded row.
+    [InlineData("421102706:FullySharded,Edges,SmallThresholds,Purge,Resync,Join,Stalls,DiskRollback,LocalQuorum,Orders,Sql,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

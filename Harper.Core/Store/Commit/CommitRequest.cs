@@ -334,6 +334,9 @@ public abstract record CommitRequest
     {
         /// <summary>The table has got rows that no log shows, so its subscribers must read it anew.</summary>
         public bool AreNews { get; init; }
+
+        /// <summary>Null: they come from this node.</summary>
+        public NodeName? From { get; init; }
     }
 
     /// <summary>Removes rows that their holders have, each only if it still has that fingerprint, and leaves no tombstone (rule 42).</summary>

@@ -51,6 +51,18 @@ public sealed class RestoredShardSpecs
         }
     });
 
+    [Fact]
+    public void A_restored_leaf_should_not_deliver_the_writes_in_its_backup_again() => Run(Feature.Leaves, () =>
+    {
+        var leaf = Nodes.Find(node => node.Role == NodeRole.Leaf)!;
+        _cluster.Get<FullyShardedWorkload>().WriteNow(leaf, [.. Keys.Select(key => ClientWrite.Of(key, WriteMode.Put, ("x", 1)))]);
+        var backup = leaf.Backup();
+        Recovery.Run(_cluster);
+        DeleteAndPurge();
+        _cluster.Restart(leaf, () => leaf.Restore(backup));
+        Assert.Empty(StoredRows());
+    });
+
     private void Run(Feature features, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>
     {
         _cluster = cluster;

@@ -10,13 +10,12 @@ namespace Harper.Core.Commit;
 /// Keeps a full copy or a consistency check from resurrecting a row whose tombstone this node has purged (rule 22). A healthy peer may still
 /// repair a lost row of an eventually consistent table. No peer overrules Raft.
 /// </summary>
-internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
+internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSourceStale)
 {
     /// <summary>Null: nothing was purged here, or the rows come by another path.</summary>
     public static PurgedRows? In(CommitGroup group, NodeName source, CopyCursor? copy, CommitRequest.MergeRows? compared)
     {
-        // A replica that has lost rows cannot tell them from deleted ones.
-        if (new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore) return null;
+        if (HasLostRows(group)) return null;
         if (group.Positions.Settled.IsEmpty || (copy is null && compared is null)) return null;
         if (copy is not null)
         {
@@ -38,12 +37,24 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
             // After a rollback, the source may have copied from another rolled-back node, whose vector passes over lost deletes.
             var hasNewIncarnation = PeerMarks.HasNewIncarnation(group.Positions, source, copy.SourceIncarnation);
 
-            return new(group, isStale || (lacksPurges && (!isEstablished || hasNewIncarnation)));
+            return new(group, source, isStale || (lacksPurges && (!isEstablished || hasNewIncarnation)));
         }
 
         // An earlier release names only the origins for which it can vouch, so the others do not count as behind.
         var vector = compared!.Vector ?? group.Positions.Through.SetItems(compared.Taken ?? []);
-        return new(group, PurgeState.IsRolledBack(group.Positions, source, vector));
+        return new(group, source, PurgeState.IsRolledBack(group.Positions, source, vector));
+    }
+
+    /// <summary>The part of a handed-over row that this node may store. Null: none.</summary>
+    public static Row? WithoutPurged(CommitGroup group, NodeName source, PendingRow row, Row given)
+    {
+        var table = row.Table;
+        if (row.Current is { Alive: true } || !IsAttached(table.Definition, source) || HasLostRows(group)) return given;
+        var purged = new PurgedRows(group, source, isSourceStale: false);
+        var changes = RowChanges.Of(table.Name, row.Key, given);
+        var kept = changes.RemoveAll(copied => purged.WouldResurrect(row, copied));
+        if (kept.Length == changes.Length) return given;
+        return kept.Aggregate(default(Row), (merged, copied) => RowMerge.Apply(merged, copied.Change, copied.Stamp, table.Expiry).Row);
     }
 
     public bool WouldResurrect(PendingRow row, in CopiedChange copied)
@@ -55,7 +66,10 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
         // An old tombstone would hide from the stale peer's next copy that a later row of this key was deleted too.
         if (copied.Change.Kind == ChangeKind.Delete && (!isSourceStale || HasChangeBefore(row.Current, copied.Stamp))) return false;
         var (table, stamp, positions) = (row.Table.Definition, copied.Stamp, group.Positions);
-        if (!(isSourceStale || table.IsAgreed) || stamp.Version > positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
+        if (stamp.Version > positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
+        var isStale = isSourceStale || table.IsAgreed
+            || (IsAttached(table, source) && Routing.ForgottenRows.IsSettled(group.State.Store, row.Table, stamp.Version));
+        if (!isStale) return false;
 
         if (stamp.Version <= positions.LostUpTo) return false;
 
@@ -68,6 +82,13 @@ internal sealed class PurgedRows(CommitGroup group, bool isSourceStale)
         var isComplete = (hasEveryRow || table.IsRouted) && !table.WasDroppedAlone && positions.Since is null;
         return isComplete && RepeatedChanges.IsCovered(positions, stamp, subject) && !RepeatedChanges.IsSetAside(group, stamp);
     }
+
+    /// <summary>A replica that has lost rows cannot tell them from deleted ones.</summary>
+    private static bool HasLostRows(CommitGroup group) => new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore;
+
+    /// <summary>No delete removes the rows that an attached node has in its backup, and it is never the only node with a settled change (rule 47).</summary>
+    private static bool IsAttached(TableDefinition table, NodeName node) =>
+        table.Routing is { IsRouted: true, Relied: [_, ..] relied } routing && !routing.Layout.Names(node) && !relied.Any(layout => layout.Names(node));
 
     private static bool HasChangeBefore(Row? row, Stamp stamp) => row is not null && row.Stamps.Any(each => each != default && each < stamp);
 }

@@ -29,7 +29,7 @@ internal static class RepeatedChanges
         if (Edges.LateWrites.IsRelayed(group, row, request)) return CounterWatermarks.Covers(row.Current, stamp) || group.Receipts.Has(stamp, row);
 
         // The vector also passes over a change of an edge that this hub has refused. Without a row, a delete has beaten it since.
-        var wasSettled = request is not null && WasSettled(group, request, row.Table.Name) && (row.Current is null || !IsSetAside(group, stamp, row));
+        var wasSettled = request is not null && WasSettled(group, request, row.Table) && (row.Current is null || !IsSetAside(group, stamp, row));
         return wasSettled || group.Receipts.Has(stamp, row);
     }
 
@@ -141,9 +141,9 @@ internal static class RepeatedChanges
         .Where(cursor => positions.Copy is null && !positions.Through.ContainsKey(cursor.Key) && !positions.Taken.ContainsKey(cursor.Key))
         .Select(cursor => KeyValuePair.Create(cursor.Key, Math.BitDecrement(cursor.Value))));
 
-    private static bool WasSettled(CommitGroup group, CommitRequest.Remote request, TableName table)
+    private static bool WasSettled(CommitGroup group, CommitRequest.Remote request, TableState state)
     {
-        var stamp = request.Transaction.Stamp;
+        var (stamp, table) = (request.Transaction.Stamp, state.Name);
         var settled = group.Positions.Settled.GetValueOrDefault(stamp.Origin);
         var isBeyondCursor = stamp.Version >= settled.Cursor;
 
@@ -152,6 +152,10 @@ internal static class RepeatedChanges
 
         // A core node logs its own change out of order only when it gets that change back from a peer. It is then a relay like any other.
         var isReturned = !request.FromOriginal && MayHaveGaps(request) && group.Positions.FilterOfEdge(stamp.Origin) is null;
+
+        // An origin repeats its changes of a fully sharded table if a copy may have passed over them.
+        if (wasHere && !request.FromOriginal && state.Definition.IsRouted && Routing.ForgottenRows.IsSettled(group.State.Store, state, stamp.Version))
+            return true;
 
         // What the origin itself sends from below its cursor is new: its clock was set back, or its commit took long.
         if (request.Via == stamp.Origin && !isReturned) return wasHere && isBeyondCursor;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Harper.Core.Commit;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 
@@ -13,6 +14,10 @@ internal static class ForgottenRows
         var stored = new ByteBuilder(8);
         return store.TryGet(Family.Index, KeyOf(table), stored) && stored.Length == 8 ? BinaryPrimitives.ReadDoubleBigEndian(stored.Written) : 0;
     }
+
+    /// <summary>Whether all changes up to a version have reached their replicas (rule 45).</summary>
+    public static bool IsSettled(IOrderedStore store, TableState table, double version) =>
+        version <= table.Keeping.SettleLimit || version <= Read(store, table.Id);
 
     public static void Raise(IOrderedStore store, IStoreBatch batch, int table, double version)
     {

@@ -27,6 +27,13 @@ internal static class HandOverResolution
             // A row from the future must not carry the clock along (rule 8). Its node offers it again.
             if (given.IsGoneHere || given.Latest.Version > group.Now + group.State.Settings.MaxClockAheadMs) continue;
             var row = group.Find(table, key);
+            if (request.From is { } source) given = PurgedRows.WithoutPurged(group, source, row, given);
+            if (given is null)
+            {
+                done[i] = true;
+                continue;
+            }
+
             var before = row.Current;
             var united = RowUnion.Of(before is null ? null : CounterSums.ToUnite(before, table.Definition), given, table.Expiry);
             done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null);

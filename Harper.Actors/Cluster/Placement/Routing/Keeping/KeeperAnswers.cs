@@ -21,8 +21,8 @@ internal static class KeeperAnswers
         {
             HandOver.Prints or HandOver.PrintsWithRun => await VouchAsync(routed.Table, keys).ConfigureAwait(false),
             HandOver.Rows => HandOver.Write(RowsOf(routed.Table, keys)),
-            HandOver.Take or HandOver.TakeWithRun =>
-                HandOver.Write(await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), cancellation).ConfigureAwait(false)),
+            HandOver.Take or HandOver.TakeWithRun => HandOver.Write(
+                await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), question.Asker, cancellation).ConfigureAwait(false)),
             HandOver.Drop when IsUnreachable(routed, routing.Layout, question.Asker) => throw new OperationError(503, "it cannot reach this node"),
             HandOver.Drop => HandOver.Write(
                 await DropAsync(routed, routing, [.. keys.Zip(HolderAnswer.ReadFingerprints(details, keys.Length))], null).ConfigureAwait(false)),
@@ -37,12 +37,13 @@ internal static class KeeperAnswers
     }
 
     public static async Task<Handling[]> TakeAsync(
-        RoutedTable routed, Layout layout, ImmutableArray<(RecordKey Key, Row Row)> rows, CancellationToken cancellation)
+        RoutedTable routed, Layout layout, ImmutableArray<(RecordKey Key, Row Row)> rows, NodeName? from, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         var held = rows.Where(each => !layout.IsStrict || layout.Holds(routed.Self, each.Key, each.Row)).Select(each => each.Row);
         await Following.RoutedBlobs.BringAsync(routed, held, cancellation).ConfigureAwait(false);
-        var request = new CommitRequest.TakeRows(routed.Table.Name, layout, rows) { Bytes = rows.Sum(each => (long)each.Row.Value.Values.Length) };
+        var bytes = rows.Sum(each => (long)each.Row.Value.Values.Length);
+        var request = new CommitRequest.TakeRows(routed.Table.Name, layout, rows) { Bytes = bytes, From = from };
         var taken = await routed.Table.Database.CommitOrThrowAsync<CommitResult.Kept>(request).ConfigureAwait(false);
         routed.Keeper.Count(taken: taken.Changed);
         return HandOver.OutcomesOf(taken);

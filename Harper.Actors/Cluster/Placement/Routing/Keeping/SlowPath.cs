@@ -85,7 +85,7 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
 
     private async Task<Handling[]?> GiveBatchAsync(NodeName node, ImmutableArray<(RecordKey Key, Row Row)> rows)
     {
-        if (node == Self) return await KeeperAnswers.TakeAsync(routed, Layout, rows, cancellation).ConfigureAwait(false);
+        if (node == Self) return await KeeperAnswers.TakeAsync(routed, Layout, rows, from: null, cancellation).ConfigureAwait(false);
         var body = HandOver.Write([.. rows.Select(each => each.Key)], HandOver.Write(rows.Select(each => each.Row)));
         return await AskToVouchAsync(node, HandOver.Take, body, answer => HandOver.ReadOutcomes(answer, rows.Length)).ConfigureAwait(false);
     }
