@@ -796,6 +796,9 @@ public sealed class RegressionSeedSpecs
     [InlineData("421112615:Expiry,FullySharded,Leaves,DeferredSync,Trim,Purge,Resync,Drain,Restore,Partitions,ReadErrors,DiskRollback,NodeLoss,Swarm")]
     // After a resumed copy from a rolled-back peer, an origin repeated a patch of a deleted sharded row.
     [InlineData("421102706:FullySharded,Edges,SmallThresholds,Purge,Resync,Join,Stalls,DiskRollback,LocalQuorum,Orders,Sql,RaftLogs,Swarm")]
+    // A replica that had been rolled back accepted a deleted row from the copy of a rolled-back leaf.
+    [InlineData("299560177:Eventual,FullySharded,Leaves,Trim,Purge,Resync,Verify,Restore,Partitions,Crashes,FullDisk,DiskRollback,NodeLoss,CounterRuns,"
+        + "Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

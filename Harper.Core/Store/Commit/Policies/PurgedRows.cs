@@ -67,9 +67,7 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
         if (copied.Change.Kind == ChangeKind.Delete && (!isSourceStale || HasChangeBefore(row.Current, copied.Stamp))) return false;
         var (table, stamp, positions) = (row.Table.Definition, copied.Stamp, group.Positions);
         if (stamp.Version > positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
-        var isStale = isSourceStale || table.IsAgreed
-            || (IsAttached(table, source) && Routing.ForgottenRows.IsSettled(group.State.Store, row.Table, stamp.Version));
-        if (!isStale) return false;
+        if (!(isSourceStale || table.IsAgreed || IsAttached(table, source))) return false;
 
         if (stamp.Version <= positions.LostUpTo) return false;
 
@@ -86,7 +84,10 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
     /// <summary>A replica that has lost rows cannot tell them from deleted ones.</summary>
     private static bool HasLostRows(CommitGroup group) => new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore;
 
-    /// <summary>No delete removes the rows that an attached node has in its backup, and it is never the only node with a settled change (rule 47).</summary>
+    /// <summary>
+    /// An attached node gets no deletes, so the rows in its backup may be outdated. The first replica that received a change of it is responsible for that
+    /// change, so ignoring a settled one loses nothing (rule 47).
+    /// </summary>
     private static bool IsAttached(TableDefinition table, NodeName node) =>
         table.Routing is { IsRouted: true, Relied: [_, ..] relied } routing && !routing.Layout.Names(node) && !relied.Any(layout => layout.Names(node));
 
