@@ -799,6 +799,10 @@ public sealed class RegressionSeedSpecs
     // A replica that had been rolled back accepted a deleted row from the copy of a rolled-back leaf.
     [InlineData("299560177:Eventual,FullySharded,Leaves,Trim,Purge,Resync,Verify,Restore,Partitions,Crashes,FullDisk,DiskRollback,NodeLoss,CounterRuns,"
         + "Swarm")]
+    // An intact node merged the deleted increments of a rolled-back replica, which had not checked its rows yet.
+    [InlineData("664286647:FullySharded,ShardByValue,Leaves,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Partitions,Crashes,DiskRollback,Swarm")]
+    // A hub accepted a deleted sharded row from a repaired edge, because only the row's replicas had purged its tombstone.
+    [InlineData("457832127:FullySharded,ShardByValue,Edges,SmallThresholds,Purge,Join,Drain,Partitions,Stalls,Corruption,CounterRuns,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -114,7 +114,10 @@ internal sealed class SqlClient(SimulatedCluster cluster, SimulatedServer server
         if (answer.State == "40P01") cluster.Reach(Branch.SqlDeadlock);
         if (answer.State == "57014") cluster.Reach(Branch.SqlTimedOut);
         if (answer.State is { } state && !IsExpected(statement, state))
-            Assert.Fail($"{statement.Text.Split(' ')[0]} fails unexpectedly: {answer.Text}\n{_connection.Name} {done}\n{string.Join('\n', server.Process.Log.Lines)}");
+        {
+            var log = string.Join('\n', server.Process.Log.Lines);
+            Assert.Fail($"{statement.Text.Split(' ')[0]} fails unexpectedly: {answer.Text}\n{_connection.Name} {done}\n{log}");
+        }
         return done;
     }
 

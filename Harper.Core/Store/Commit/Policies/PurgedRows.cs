@@ -66,8 +66,7 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
         // An old tombstone would hide from the stale peer's next copy that a later row of this key was deleted too.
         if (copied.Change.Kind == ChangeKind.Delete && (!isSourceStale || HasChangeBefore(row.Current, copied.Stamp))) return false;
         var (table, stamp, positions) = (row.Table.Definition, copied.Stamp, group.Positions);
-        if (stamp.Version > positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
-        if (!(isSourceStale || table.IsAgreed || IsAttached(table, source))) return false;
+        if (!(isSourceStale || table.IsAgreed || IsAttached(table, source)) || !IsSettled(row.Table, stamp)) return false;
 
         if (stamp.Version <= positions.LostUpTo) return false;
 
@@ -80,6 +79,12 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
         var isComplete = (hasEveryRow || table.IsRouted) && !table.WasDroppedAlone && positions.Since is null;
         return isComplete && RepeatedChanges.IsCovered(positions, stamp, subject) && !RepeatedChanges.IsSetAside(group, stamp);
     }
+
+    /// <summary>The replicas of a fully sharded row may have purged its tombstone before this node has purged anything that recent.</summary>
+    private bool IsSettled(TableState table, Stamp stamp) =>
+        stamp.Version <= group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through
+        || (table.Definition.IsRouted && stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin)
+            && Routing.ForgottenRows.IsSettled(group.State.Store, table, stamp.Version));
 
     /// <summary>A replica that has lost rows cannot tell them from deleted ones.</summary>
     private static bool HasLostRows(CommitGroup group) => new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore;

@@ -21,6 +21,10 @@ internal sealed class DeletedRows(TableRouting routing, List<RoutedHeader> witne
     /// <summary>The same for the node that has sent an answer. A proof shows that it has removed such rows, even before the proof is stored.</summary>
     public static bool MayBeOn(RoutedHeader node) => !node.IsProven && HasOtherLife(node.Relied, node.Node, node.Life);
 
+    /// <summary>Whether a restored peer has yet to check its rows under this layout.</summary>
+    public static bool AreUncheckedOn(NodeName node, RoutingReport? report) =>
+        report is { Walked: false, Routing: { } routing } && HasOtherLife(routing.Relied, node, report.Life);
+
     /// <summary>The changes of a row that are too recent to have outlasted a tombstone. Null: it has none.</summary>
     public static Row? RecentPartOf(Row row, double now, ExpiryRule expiry)
     {

@@ -19,6 +19,19 @@ internal sealed partial class SlowPath
         foreach (var item in suspects.Where(item => item.IsOpen)) item.United = null;
     }
 
+    /// <summary>Merging the row of a restored peer before that has checked it would spread its deleted values.</summary>
+    private void WaitForRestoredPeers(List<Item> items)
+    {
+        foreach (var node in present.Where(node => DeletedRows.AreUncheckedOn(node, routed.Reports.GetValueOrDefault(node))))
+        {
+            foreach (var item in items.Where(item => item.Prints.TryGetValue(node, out var print) && print != item.OwnPrint))
+            {
+                (item.IsOpen, item.United) = (true, null);
+                item.Prints.Clear();
+            }
+        }
+    }
+
     /// <summary>Null: one of them does not answer.</summary>
     private async Task<DeletedRows?> AskWitnessesAsync()
     {

@@ -56,6 +56,7 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
                 var (items, expiry) = Read(keys, ref next);
                 await CompareAsync(items, onAway).ConfigureAwait(false);
                 if (DeletedRows.MayBeHere(routed, routing)) await ForgetAsync(items, expiry, onAway).ConfigureAwait(false);
+                else if (Layout.IsScattered) WaitForRestoredPeers(items);
                 if (Layout.IsScattered) await UniteAsync(items, expiry).ConfigureAwait(false);
                 await HandAsync(items).ConfigureAwait(false);
                 if (Layout.IsStrict && items.Find(LacksNodes) is { } waiting) onAway(waiting.Key, Nobody);
