@@ -803,6 +803,9 @@ public sealed class RegressionSeedSpecs
     [InlineData("664286647:FullySharded,ShardByValue,Leaves,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Partitions,Crashes,DiskRollback,Swarm")]
     // A hub accepted a deleted sharded row from a repaired edge, because only the row's replicas had purged its tombstone.
     [InlineData("457832127:FullySharded,ShardByValue,Edges,SmallThresholds,Purge,Join,Drain,Partitions,Stalls,Corruption,CounterRuns,Swarm")]
+    // A node applied a column rename of a dropped table to a row that its peers stored in the re-created table.
+    [InlineData("457863928:Eventual,EventualDdl,FullySharded,SingleReplica,HotCounter,GuardedShards,Edges,DeferredSync,SmallThresholds,Purge,Verify,Join,"
+        + "Partitions,Crashes,FullDisk,CounterRuns,WithheldWrites")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -214,10 +214,13 @@ internal static class SchemaFollowing
         if (declared.Placement.IsByCluster) return;
         ResidencyResolution.Follow(group, new SchemaEdit.EnsureTable(spec with { Residency = kept?.Residency ?? spec.Residency }, Declared: true));
         if (state.HasBorders) Scrubbing.Follow(group, table, null);
-        foreach (var (change, stamp) in early ?? []) group.Apply(group.Find(table, change.Key), change, stamp);
 
         // A node that was away has written to the earlier life meanwhile, and the others take those writes for the new one.
         if (hadName) MissedRows.TakeUp(group, table, wasAbsent: earlier is null);
+
+        // The log takes precedence, because the stored rows have followed the earlier table's column renames, which peers do not apply to them.
+        early?.RemoveAll(each => group.Find(table, each.Change.Key).Current?.Has(each.Stamp) == true);
+        foreach (var (change, stamp) in early ?? []) group.Apply(group.Find(table, change.Key), change, stamp);
     }
 
     /// <param name="earlier">The table as a schema file may have exported it; null: as it is.</param>
