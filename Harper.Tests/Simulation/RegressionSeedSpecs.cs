@@ -806,6 +806,8 @@ public sealed class RegressionSeedSpecs
     // A node applied a column rename of a dropped table to a row that its peers stored in the re-created table.
     [InlineData("457863928:Eventual,EventualDdl,FullySharded,SingleReplica,HotCounter,GuardedShards,Edges,DeferredSync,SmallThresholds,Purge,Verify,Join,"
         + "Partitions,Crashes,FullDisk,CounterRuns,WithheldWrites")]
+    // Both nodes that had purged a tombstone were rolled back, one after the other, and no node knew of the purge.
+    [InlineData("194964107:FullySharded,ShardByValue,HotCounter,Edges,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,FullDisk,DiskRollback,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

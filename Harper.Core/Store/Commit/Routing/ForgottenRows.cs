@@ -8,7 +8,7 @@ namespace Harper.Core.Routing;
 /// <summary>Stores how far a node has removed the tombstones of a routed table. The entry lies behind the <see cref="KeeperCursor"/>.</summary>
 internal static class ForgottenRows
 {
-    /// <summary>The version of the newest tombstone that is gone; 0: none is.</summary>
+    /// <summary>The version up to which tombstones may be gone; 0: none is.</summary>
     public static double Read(IOrderedStore store, int table)
     {
         var stored = new ByteBuilder(8);
@@ -21,8 +21,9 @@ internal static class ForgottenRows
 
     public static void Raise(IOrderedStore store, IStoreBatch batch, int table, double version)
     {
+        if (version <= Read(store, table)) return;
         Span<byte> newest = stackalloc byte[8];
-        BinaryPrimitives.WriteDoubleBigEndian(newest, Math.Max(version, Read(store, table)));
+        BinaryPrimitives.WriteDoubleBigEndian(newest, version);
         batch.Put(Family.Index, KeyOf(table), newest);
     }
 

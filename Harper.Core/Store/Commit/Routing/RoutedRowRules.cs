@@ -139,7 +139,9 @@ internal sealed class RoutedRowRules : RowRules
     public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
         (upTo, quietTo) = (Math.Min(upTo, table.Keeping.SettleLimit), Math.Min(quietTo, table.Keeping.SettleLimit));
-        var (settled, forgotTo) = (0L, 0d);
+
+        // Nodes without a tombstone record the purge too, because all nodes that had one may be restored later (rule 47).
+        var (settled, forgotTo) = (0L, upTo);
         foreach (var (row, current) in DueToSettle(group, table, upTo, quietTo, most))
         {
             var next = current.Exists ? CounterSums.Fold(current, upTo) : Remains(group, current);

@@ -12,7 +12,7 @@ namespace Harper.Actors.Routing.Keeping;
 /// quarantine for an operator.
 /// </summary>
 /// <param name="witnesses">The other nodes that answer.</param>
-/// <param name="purgedTo">The version of the newest tombstone that any node has purged. All changes up to it have reached their replicas.</param>
+/// <param name="purgedTo">The version up to which some node has purged tombstones. All changes up to it have reached their replicas.</param>
 internal sealed class DeletedRows(TableRouting routing, List<RoutedHeader> witnesses, double purgedTo)
 {
     /// <summary>Whether this node has begun a new life since the last proof, with rows of the old one.</summary>
