@@ -808,6 +808,8 @@ public sealed class RegressionSeedSpecs
         + "Partitions,Crashes,FullDisk,CounterRuns,WithheldWrites")]
     // Both nodes that had purged a tombstone were rolled back, one after the other, and no node knew of the purge.
     [InlineData("194964107:FullySharded,ShardByValue,HotCounter,Edges,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,FullDisk,DiskRollback,Swarm")]
+    // Two partitioned hubs changed a row, one of them into an edge's filter. Neither sent the other's change to the edge.
+    [InlineData("1014791592:Eventual,FullySharded,HotCounter,Edges,Purge,Join,Drain,Restore,Partitions,Crashes,CounterRuns")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -161,7 +161,7 @@ internal sealed class SimulatedTerm(SimulatedCluster cluster, SimulatedVoter lea
 
     private async Task ResignAsync()
     {
-        cluster.Note($"{leader.Node} resigns: {_process.Log.Lines.LastOrDefault()}");
+        cluster.Note($"{leader.Node} resigns: {string.Concat(_process.Log.Lines.TakeLast(1))}");
         await cluster.Calls.WaitAsync(() => false, 0, leader.Node);
         End();
     }

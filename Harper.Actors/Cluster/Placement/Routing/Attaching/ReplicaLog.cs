@@ -204,7 +204,11 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         // An entry from an earlier layout may be of a replica that has left since. What that wrote to its own share is in no other log.
         var since = routed.Routing?.Since ?? 0;
         if (!isReplica && entries[0].Position > since && (routed.Table.IsPeer(origin) || entries[0].Previous > since)) return (origin, null, false);
-        var asks = isReplica && (isOwed || routed.IsPresent(origin));
+
+        // The origin may have changed a row that has entered the edge's filter here, while the hub that sends its changes saw the row outside the filter.
+        var mayConcernEdge = isReplica && plan.Rows is { } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(routed.Table.Name)
+            && !routed.HasDelivered(origin, until);
+        var asks = isReplica && (isOwed || mayConcernEdge || routed.IsPresent(origin));
         var stretch = asks ? (await logs.HearAsync(origin, question, default).ConfigureAwait(false)).Stretch : null;
         var isFirstHand = stretch is not null;
         var isShort = !isReplica || stretch is { IsShort: true } || (stretch is { HasMore: false } && stretch.Through < until);
@@ -213,6 +217,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         {
             // An original gets what the logs of the others lack from the origin itself, when that is back (rule 15).
             if (isReplica && isOwed) ImmutableInterlocked.TryAdd(ref _withheld, origin, (routed, database.Now));
+            else if (mayConcernEdge && !_owed.AwaitsMember) await _owed.StoreAsync(isDue: false).ConfigureAwait(false);
             (stretch, var isWhole) = await logs.AskOthersAsync(question, awaitsAll: false, default).ConfigureAwait(false);
 
             // A bridged one reaches no origin, and has no vector by which it could ask for the rest later.
