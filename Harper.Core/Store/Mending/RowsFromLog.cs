@@ -2,7 +2,6 @@ using Harper.Core.Commit;
 using Harper.Core.Edges;
 using Harper.Core.Keys;
 using Harper.Core.Records;
-using Harper.Core.Routing;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
@@ -37,7 +36,7 @@ internal static class RowsFromLog
             }
         }
 
-        SkipDelivered(state, rows, lastLogged);
+        foreach (var table in state.Tables.Values) table.Rules.OnRebuilt(state, table, rows, lastLogged);
         using var batch = state.Store.CreateBatch();
         var generated = new MergedGeneratedColumns(state, new ShapeCache(), state.Positions.Head);
         foreach (var (address, merged) in rows.Where(row => row.Value.Base != default))
@@ -56,25 +55,6 @@ internal static class RowsFromLog
         foreach (var table in state.ById.Values) sealing.WriteShapes(batch, table);
         if (batch.Bytes > 0) state.Store.Write(batch, sync: false);
         return rows.Where(row => row.Value.Base == default).Select(row => row.Key);
-    }
-
-    /// <summary>
-    /// An attached node stores a row of a fully sharded table only until the replicas have it. If it restored the row for good, its reads would return the
-    /// row even after a delete.
-    /// </summary>
-    private static void SkipDelivered(DatabaseState state, Dictionary<RowAddress, Row> rows, Dictionary<RowAddress, double> lastLogged)
-    {
-        foreach (var ofTable in rows.Keys.GroupBy(address => address.Table).ToList())
-        {
-            if (state.ById[ofTable.Key].Definition.Routing is not { IsRouted: true } routing || routing.Layout.IndexOf(state.Self) >= 0) continue;
-            var cursor = KeeperCursor.Read(state.Store, ofTable.Key);
-            var deliveredTo = cursor?.IsOf(routing) == true ? cursor.Owed.Values.Append(cursor.Followed).Min() : KeeperCursor.WholeTable;
-            foreach (var address in ofTable)
-            {
-                if (lastLogged[address] <= deliveredTo) rows.Remove(address);
-                else rows[address] = rows[address] with { IsPassing = true };
-            }
-        }
     }
 
     /// <summary>

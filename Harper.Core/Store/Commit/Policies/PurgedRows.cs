@@ -83,8 +83,7 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
     /// <summary>The replicas of a fully sharded row may have purged its tombstone before this node has purged anything that recent.</summary>
     private bool IsSettled(TableState table, Stamp stamp) =>
         stamp.Version <= group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through
-        || (table.Definition.IsRouted && stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin)
-            && Routing.ForgottenRows.IsSettled(group.State.Store, table, stamp.Version));
+        || (stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin) && table.Rules.IsSettledElsewhere(group, table, stamp.Version));
 
     /// <summary>A replica that has lost rows cannot tell them from deleted ones.</summary>
     private static bool HasLostRows(CommitGroup group) => new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore;

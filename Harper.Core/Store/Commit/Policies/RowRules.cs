@@ -96,6 +96,14 @@ internal abstract class RowRules
     /// <summary>Whether each node stores a row for every key, so that an absent row can mean a deleted one.</summary>
     public virtual bool HasEveryKey => true;
 
+    /// <summary>Whether other nodes may have purged tombstones of this version, whatever this node has purged. All such changes were delivered.</summary>
+    public virtual bool IsSettledElsewhere(CommitGroup group, TableState table, double version) => false;
+
+    /// <summary>Changes or removes the rows that a file repair has rebuilt from the log, each of which has the position of its last change.</summary>
+    public virtual void OnRebuilt(DatabaseState state, TableState table, Dictionary<RowAddress, Row> rows, Dictionary<RowAddress, double> positions)
+    {
+    }
+
     /// <summary>Removes tombstones and evicted rows, and folds counters. Returns the number of rows.</summary>
     public abstract long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most);
 

@@ -154,8 +154,7 @@ internal static class RepeatedChanges
         var isReturned = !request.FromOriginal && MayHaveGaps(request) && group.Positions.FilterOfEdge(stamp.Origin) is null;
 
         // An origin repeats its changes of a fully sharded table if a copy may have passed over them.
-        if (wasHere && !request.FromOriginal && state.Definition.IsRouted && Routing.ForgottenRows.IsSettled(group.State.Store, state, stamp.Version))
-            return true;
+        if (wasHere && !request.FromOriginal && state.Rules.IsSettledElsewhere(group, state, stamp.Version)) return true;
 
         // What the origin itself sends from below its cursor is new: its clock was set back, or its commit took long.
         if (request.Via == stamp.Origin && !isReturned) return wasHere && isBeyondCursor;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Harper.Core.Commit;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 
@@ -14,10 +13,6 @@ internal static class ForgottenRows
         var stored = new ByteBuilder(8);
         return store.TryGet(Family.Index, KeyOf(table), stored) && stored.Length == 8 ? BinaryPrimitives.ReadDoubleBigEndian(stored.Written) : 0;
     }
-
-    /// <summary>Whether all changes up to a version have reached their replicas (rule 45).</summary>
-    public static bool IsSettled(IOrderedStore store, TableState table, double version) =>
-        version <= table.Keeping.SettleLimit || version <= Read(store, table.Id);
 
     public static void Raise(IOrderedStore store, IStoreBatch batch, int table, double version)
     {

@@ -135,6 +135,24 @@ internal sealed class RoutedRowRules : RowRules
 
     public override bool HasEveryKey => false;
 
+    public override bool IsSettledElsewhere(CommitGroup group, TableState table, double version) =>
+        version <= table.Keeping.SettleLimit || version <= ForgottenRows.Read(group.State.Store, table.Id);
+
+    /// <summary>
+    /// An attached node stores a row only until the replicas have it. If it restored the row for good, its reads would return the row even after a delete.
+    /// </summary>
+    public override void OnRebuilt(DatabaseState state, TableState table, Dictionary<RowAddress, Row> rows, Dictionary<RowAddress, double> positions)
+    {
+        if (table.Definition.Routing is not { } routing || routing.Layout.IndexOf(state.Self) >= 0) return;
+        var cursor = KeeperCursor.Read(state.Store, table.Id);
+        var deliveredTo = cursor?.IsOf(routing) == true ? cursor.Owed.Values.Append(cursor.Followed).Min() : KeeperCursor.WholeTable;
+        foreach (var address in rows.Keys.Where(address => address.Table == table.Id).ToList())
+        {
+            if (positions[address] <= deliveredTo) rows.Remove(address);
+            else rows[address] = rows[address] with { IsPassing = true };
+        }
+    }
+
     /// <summary>A confirmation does not say that a node has the rows, so the table's keeper sets a further limit (rule 45).</summary>
     public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
