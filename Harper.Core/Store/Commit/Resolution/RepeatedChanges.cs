@@ -21,6 +21,7 @@ internal static class RepeatedChanges
         // A copied counter can be ahead of the vector. A change that comes out of order was here if another of its values still has its stamp.
         var isFolded = request is { FromOriginal: false } && CounterWatermarks.Covers(row.Current, stamp);
         if (isFolded && (RemoteResolution.IsComplete(group, request!) || row.Current!.Has(stamp))) return true;
+        if (request is { FromOriginal: false } && WasDelivered(group, request, row.Table)) return true;
         if (!isFolded && stamp.Version > group.Positions.SettledTo && !(row.Current?.Adds.Length >= Counter.MaxAdds)) return false;
 
         // A base decides exactly about puts and deletes. Node records come in any order, and keep their tombstones.
@@ -29,7 +30,7 @@ internal static class RepeatedChanges
         if (Edges.LateWrites.IsRelayed(group, row, request)) return CounterWatermarks.Covers(row.Current, stamp) || group.Receipts.Has(stamp, row);
 
         // The vector also passes over a change of an edge that this hub has refused. Without a row, a delete has beaten it since.
-        var wasSettled = request is not null && WasSettled(group, request, row.Table) && (row.Current is null || !IsSetAside(group, stamp, row));
+        var wasSettled = request is not null && WasSettled(group, request, row.Table.Name) && (row.Current is null || !IsSetAside(group, stamp, row));
         return wasSettled || group.Receipts.Has(stamp, row);
     }
 
@@ -141,9 +142,17 @@ internal static class RepeatedChanges
         .Where(cursor => positions.Copy is null && !positions.Through.ContainsKey(cursor.Key) && !positions.Taken.ContainsKey(cursor.Key))
         .Select(cursor => KeyValuePair.Create(cursor.Key, Math.BitDecrement(cursor.Value))));
 
-    private static bool WasSettled(CommitGroup group, CommitRequest.Remote request, TableState state)
+    /// <summary>An origin repeats its changes of a fully sharded table if a copy may have passed over them, even those of rows that were deleted.</summary>
+    private static bool WasDelivered(CommitGroup group, CommitRequest.Remote request, TableState table)
     {
-        var (stamp, table) = (request.Transaction.Stamp, state.Name);
+        var (version, origin) = request.Transaction.Stamp;
+        return version <= group.Positions.Through.GetValueOrDefault(origin) && group.Positions.Missing is null
+            && table.Rules.IsSettledElsewhere(group, table, version) && VectorVouches(group, request, table.Name);
+    }
+
+    private static bool WasSettled(CommitGroup group, CommitRequest.Remote request, TableName table)
+    {
+        var stamp = request.Transaction.Stamp;
         var settled = group.Positions.Settled.GetValueOrDefault(stamp.Origin);
         var isBeyondCursor = stamp.Version >= settled.Cursor;
 
@@ -152,9 +161,6 @@ internal static class RepeatedChanges
 
         // A core node logs its own change out of order only when it gets that change back from a peer. It is then a relay like any other.
         var isReturned = !request.FromOriginal && MayHaveGaps(request) && group.Positions.FilterOfEdge(stamp.Origin) is null;
-
-        // An origin repeats its changes of a fully sharded table if a copy may have passed over them.
-        if (wasHere && !request.FromOriginal && state.Rules.IsSettledElsewhere(group, state, stamp.Version)) return true;
 
         // What the origin itself sends from below its cursor is new: its clock was set back, or its commit took long.
         if (request.Via == stamp.Origin && !isReturned) return wasHere && isBeyondCursor;

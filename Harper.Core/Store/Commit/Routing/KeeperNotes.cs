@@ -21,6 +21,9 @@ internal sealed class KeeperNotes
     /// <summary>No node can still bring a row that lacks a change up to this version, so the table may be settled that far.</summary>
     public double SettleLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The limit falls while a member reports another layout, but other nodes may have purged up to its highest value.</summary>
+    public double HighestSettleLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>An original has placed a record since the table became routed. Only a table with partial rows can fetch it.</summary>
     public bool HasReferrals { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

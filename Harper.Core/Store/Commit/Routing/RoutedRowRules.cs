@@ -136,7 +136,7 @@ internal sealed class RoutedRowRules : RowRules
     public override bool HasEveryKey => false;
 
     public override bool IsSettledElsewhere(CommitGroup group, TableState table, double version) =>
-        version <= table.Keeping.SettleLimit || version <= ForgottenRows.Read(group.State.Store, table.Id);
+        version <= table.Keeping.HighestSettleLimit || version <= ForgottenRows.Read(group.State.Store, table.Id);
 
     /// <summary>
     /// An attached node stores a row only until the replicas have it. If it restored the row for good, its reads would return the row even after a delete.

@@ -142,5 +142,6 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         var least = routed.Members.Min(node => node == routed.Self ? routed.PlacedTo
             : routed.Reports.GetValueOrDefault(node) is { } report && report.LayoutId == shift.Routing.Layout.Id ? report.PlacedTo : 0);
         notes.SettleLimit = Math.Max(0, least - SettleMarginMs);
+        notes.HighestSettleLimit = Math.Max(notes.HighestSettleLimit, notes.SettleLimit);
     }
 }
