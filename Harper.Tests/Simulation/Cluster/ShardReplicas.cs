@@ -40,12 +40,8 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     public bool HasLostOnlyReplica => Nodes.Exists(node => Cluster.FileLosses.Contains(node.Self)
         && HolderOf(node)?.Table.Routed.Relied.Any(layout => layout.Nodes.Length == 1) == true);
 
-    /// <summary>A node whose disk was rolled back has not begun a new incarnation yet.</summary>
-    private bool HasUnnoticedRollback => _rolledBack is var (node, life) && Nodes.Contains(node) && HolderOf(node)?.Table.Life == life;
-
-    /// <summary>A replica that does not know of its rollback serves deleted rows, and so does a restored one during a partition (known limits).</summary>
-    public bool MayServeDeletedRows => HasUnnoticedRollback || (Cluster.IsPartitioned && Nodes.Exists(node =>
-        HolderOf(node)?.Table.Routed is { Routing: { } routing } table && DeletedRows.MayBeHere(table, routing)));
+    /// <summary>A node whose disk was rolled back has not begun a new incarnation yet. It serves deleted rows (known limits).</summary>
+    public bool HasUnnoticedRollback => _rolledBack is var (node, life) && Nodes.Contains(node) && HolderOf(node)?.Table.Life == life;
 
     private bool HasAttachedNodes => Setup.Has(Combinations.Attached | Feature.Harper4);
 

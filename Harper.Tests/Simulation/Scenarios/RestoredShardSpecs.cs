@@ -1,4 +1,5 @@
 using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Harper.Core.Residency;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
@@ -34,6 +35,24 @@ public sealed class RestoredShardSpecs
         restore();
         WriteAll(Nodes[^1], WriteMode.Patch, ("y", 2));
         Assert.Equal(["y=2"], StoredRows());
+    });
+
+    [Fact]
+    public void A_patch_during_a_partition_should_not_keep_the_deleted_values_of_a_restored_replica() => Run(Feature.None, () =>
+    {
+        RestoreDuringPartition();
+        WriteAll(Nodes[0], WriteMode.Patch, ("y", 2));
+        Assert.Equal(["y=2"], StoredRows());
+    });
+
+    [Fact]
+    public void An_update_should_be_refused_if_only_a_restored_replica_has_the_record() => Run(Feature.None, () =>
+    {
+        RestoreDuringPartition();
+        var refusal = Assert.Throws<OperationError>(() => WriteAll(Nodes[0], WriteMode.Update, ("y", 2)));
+        Assert.Equal(502, refusal.Status);
+        Assert.Contains($"{Nodes[1].Self}", refusal.Message);
+        Assert.Empty(StoredRows());
     });
 
     [Fact]
@@ -84,6 +103,15 @@ public sealed class RestoredShardSpecs
             _cluster.Restart(node, () => node.Restore(backup));
             Replicas.OnSetBack(node, isTold: true);
         };
+    }
+
+    /// <summary>The isolated node is the other replica of some keys of the restored one.</summary>
+    private void RestoreDuringPartition()
+    {
+        var restore = BackUpAndDelete(Nodes[^1]);
+        _cluster.Isolate(Nodes[1]);
+        restore();
+        _cluster.Pass(3 * SimulatedCluster.Second);
     }
 
     private void DeleteAndPurge()

@@ -209,11 +209,11 @@ internal sealed class FullyShardedWorkload : Workload
         var list = new WriteList(int.MaxValue, long.MaxValue);
         foreach (var write in writes) list.Add(write.To(Table));
 
-        var mayReadDeleted = Replicas.MayServeDeletedRows;
+        var mayReadDeleted = Replicas.HasUnnoticedRollback;
         var result = await pipeline.RunAsync(new PendingWrite(holder.Node, list, "client", default, default));
 
-        // A patch keeps the deleted row that a restored or rolled-back replica has served to it (known limits).
-        foreach (var write in writes.Where(each => !each.Replaces && (mayReadDeleted || Replicas.MayServeDeletedRows)))
+        // A patch keeps the deleted row that a rolled-back replica has served to it (known limits).
+        foreach (var write in writes.Where(each => !each.Replaces && (mayReadDeleted || Replicas.HasUnnoticedRollback)))
             _ledger.DoubtUpToLastReplacement(write.Key);
         _ledger.Add(writes, result.Written);
         if (result.Written is not { } written || holder.Table.Definition is not { IsRouted: true } || MayLackRows) return result;

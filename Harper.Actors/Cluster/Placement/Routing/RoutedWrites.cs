@@ -154,6 +154,7 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
 
     private static bool IsKnownByPlace(SpreadTable spread, TableDefinition table, in LocalWrite write, RecordKey key, FoundRows found, int at)
     {
+        if (found.Unverified?.Contains(at) == true) return false;
         using var view = spread.Database.OpenView();
         var row = found[at] is { Alive: true } lent ? lent : view.ReadRow(table, key);
         return BlindWrites.IsKnownByPlace(write, table.Routing!.Layout, row, node => node == spread.Self || found.Answered(node));

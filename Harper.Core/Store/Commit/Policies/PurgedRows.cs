@@ -51,10 +51,9 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
         var table = row.Table;
         if (row.Current is { Alive: true } || !IsAttached(table.Definition, source) || HasLostRows(group)) return given;
         var purged = new PurgedRows(group, source, isSourceStale: false);
-        var changes = RowChanges.Of(table.Name, row.Key, given);
-        var kept = changes.RemoveAll(copied => purged.WouldResurrect(row, copied));
-        if (kept.Length == changes.Length) return given;
-        return kept.Aggregate(default(Row), (merged, copied) => RowMerge.Apply(merged, copied.Change, copied.Stamp, table.Expiry).Row);
+        var changes = RowChanges.Of(table.Name, row.Key, given).ToList();
+        var removed = changes.RemoveAll(copied => purged.WouldResurrect(row, copied));
+        return removed == 0 ? given : Edges.EdgeResolution.Merged(table, null, changes);
     }
 
     public bool WouldResurrect(PendingRow row, in CopiedChange copied)
@@ -74,16 +73,13 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
         var subject = SchemaRow.SubjectOf(table.Name, row.Key);
         if (row.Table.IsSchema && !HiddenTables.IsStage(subject.Value)) return false;
 
-        // In a fully sharded table, the replicas have the changes that this node has settled.
-        var hasEveryRow = row.Table.Rules.HasEveryKey && !table.IsThinned;
-        var isComplete = (hasEveryRow || table.IsRouted) && !table.WasDroppedAlone && positions.Since is null;
+        var isComplete = row.Table.Rules.SettlesAllRows(table) && !table.WasDroppedAlone && positions.Since is null;
         return isComplete && RepeatedChanges.IsCovered(positions, stamp, subject) && !RepeatedChanges.IsSetAside(group, stamp);
     }
 
     /// <summary>The replicas of a fully sharded row may have purged its tombstone before this node has purged anything that recent.</summary>
     private bool IsSettled(TableState table, Stamp stamp) =>
-        stamp.Version <= group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through
-        || (stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin) && table.Rules.IsSettledElsewhere(group, table, stamp.Version));
+        stamp.Version <= group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through || table.Rules.IsSettledElsewhere(group, table, stamp);
 
     /// <summary>A replica that has lost rows cannot tell them from deleted ones.</summary>
     private static bool HasLostRows(CommitGroup group) => new ReplicaState(group.Positions).LacksAsSource > MissingCause.Restore;

@@ -96,8 +96,11 @@ internal abstract class RowRules
     /// <summary>Whether each node stores a row for every key, so that an absent row can mean a deleted one.</summary>
     public virtual bool HasEveryKey => true;
 
-    /// <summary>Whether other nodes may have purged tombstones of this version, whatever this node has purged. All such changes were delivered.</summary>
-    public virtual bool IsSettledElsewhere(CommitGroup group, TableState table, double version) => false;
+    /// <summary>Whether a change that this node has settled has reached every node that stores its row.</summary>
+    public virtual bool SettlesAllRows(TableDefinition table) => !table.IsThinned;
+
+    /// <summary>Whether a change was delivered, and is so old that other nodes may have purged its row's tombstone, whatever this node has purged.</summary>
+    public virtual bool IsSettledElsewhere(CommitGroup group, TableState table, Stamp stamp) => false;
 
     /// <summary>Changes or removes the rows that a file repair has rebuilt from the log, each of which has the position of its last change.</summary>
     public virtual void OnRebuilt(DatabaseState state, TableState table, Dictionary<RowAddress, Row> rows, Dictionary<RowAddress, double> positions)

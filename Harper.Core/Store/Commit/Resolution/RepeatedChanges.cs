@@ -143,12 +143,9 @@ internal static class RepeatedChanges
         .Select(cursor => KeyValuePair.Create(cursor.Key, Math.BitDecrement(cursor.Value))));
 
     /// <summary>An origin repeats its changes of a fully sharded table if a copy may have passed over them, even those of rows that were deleted.</summary>
-    private static bool WasDelivered(CommitGroup group, CommitRequest.Remote request, TableState table)
-    {
-        var (version, origin) = request.Transaction.Stamp;
-        return version <= group.Positions.Through.GetValueOrDefault(origin) && group.Positions.Missing is null
-            && table.Rules.IsSettledElsewhere(group, table, version) && VectorVouches(group, request, table.Name);
-    }
+    private static bool WasDelivered(CommitGroup group, CommitRequest.Remote request, TableState table) =>
+        group.Positions.Missing is null && table.Rules.IsSettledElsewhere(group, table, request.Transaction.Stamp)
+        && VectorVouches(group, request, table.Name);
 
     private static bool WasSettled(CommitGroup group, CommitRequest.Remote request, TableName table)
     {

@@ -135,8 +135,11 @@ internal sealed class RoutedRowRules : RowRules
 
     public override bool HasEveryKey => false;
 
-    public override bool IsSettledElsewhere(CommitGroup group, TableState table, double version) =>
-        version <= table.Keeping.HighestSettleLimit || version <= ForgottenRows.Read(group.State.Store, table.Id);
+    public override bool SettlesAllRows(TableDefinition table) => true;
+
+    public override bool IsSettledElsewhere(CommitGroup group, TableState table, Stamp stamp) =>
+        stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin)
+        && (stamp.Version <= table.Keeping.HighestSettleLimit || stamp.Version <= ForgottenRows.Read(group.State.Store, table.Id));
 
     /// <summary>
     /// An attached node stores a row only until the replicas have it. If it restored the row for good, its reads would return the row even after a delete.

@@ -94,6 +94,8 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         return count == entries.Length ? stretch : new LogStretch(entries[..count], entries[count - 1].Position);
     }
 
+    private bool IsFiltered(SendPlan plan, TableName table) => plan.Rows is { } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(table);
+
     private string? Waiting() => _withheld.IsEmpty ? null : $"only {string.Join(", ", _withheld.Keys.Order())} can complete its last writes";
 
     private void WatchKeys(SendPlan plan)
@@ -140,7 +142,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
 
     private async Task<Completed> CompleteAsync(LogStretch stretch, double after, SendPlan plan)
     {
-        var filtered = _tables.Keys.Where(name => plan.Rows is { } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(name)).ToHashSet();
+        var filtered = _tables.Keys.Where(name => IsFiltered(plan, name)).ToHashSet();
         if (filtered.Count > 0) stretch = Shortened(stretch, filtered);
         var first = stretch.Transactions[0];
         var isResumed = _cut.Position == first.Position;
@@ -206,8 +208,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         if (!isReplica && entries[0].Position > since && (routed.Table.IsPeer(origin) || entries[0].Previous > since)) return (origin, null, false);
 
         // The origin may have changed a row that has entered the edge's filter here, while the hub that sends its changes saw the row outside the filter.
-        var mayConcernEdge = isReplica && plan.Rows is { } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(routed.Table.Name)
-            && !routed.HasDelivered(origin, until);
+        var mayConcernEdge = isReplica && IsFiltered(plan, routed.Table.Name) && !routed.HasDelivered(origin, until);
         var asks = isReplica && (isOwed || mayConcernEdge || routed.IsPresent(origin));
         var stretch = asks ? (await logs.HearAsync(origin, question, default).ConfigureAwait(false)).Stretch : null;
         var isFirstHand = stretch is not null;

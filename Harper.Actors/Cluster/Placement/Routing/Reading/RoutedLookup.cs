@@ -52,6 +52,9 @@ internal sealed class FoundRows(int count)
 
     public bool[] Known { get; } = new bool[count];
 
+    /// <summary>The keys of a write whose rows only a restored replica has, while another replica does not answer. They may have been deleted.</summary>
+    public HashSet<int>? Unverified { get; set; }
+
     public Dictionary<NodeName, RoutedHeader> Headers { get; } = [];
 
     /// <summary>What the nodes that answered have, united; null: none has a row. It may be deleted or expired.</summary>
@@ -242,7 +245,7 @@ internal sealed class RoutedLookup
             var headers = isNarrow ? all.FindAll(header => header.Node == _routed.Self || _layout.Holds(header.Node, _keys[i], null)) : all;
             var (isComplete, isFresh) = _layout.IsScattered ? ofTable
                 : Judge(headers, some => Completeness.OfKey(_keys[i], some, some.Count == members.Length), members.Length);
-            if (_restored?.GetValueOrDefault(i) is { } old && !CanDoWithoutRestored(_keys[i], headers)) Unite(i, old);
+            if (!TryUniteRestored(i, headers)) continue;
             _found.Known[i] = IsWhole(_found[i]) && (isFresh || IsVouched(i, headers));
             if (_found.Known[i]) continue;
             _isLate |= isComplete && !isFresh;
@@ -329,13 +332,32 @@ internal sealed class RoutedLookup
         return (header, rows, null);
     }
 
+    /// <summary>Adds the old values of restored nodes if no other node can answer. False: a write would store them for good, so the key stays unknown.</summary>
+    private bool TryUniteRestored(int index, List<RoutedHeader> headers)
+    {
+        _found.Unverified?.Remove(index);
+        if (_restored?.GetValueOrDefault(index) is not { } old || CanDoWithoutRestored(_keys[index], headers)) return true;
+        var hasBase = _found[index] is { } row && row.Base != default;
+        if (_options.OthersOnly && !hasBase && _routed.Members.Any(node => MayHold(node, _keys[index], old) && !_found.Answered(node)))
+        {
+            (_found.Unverified ??= []).Add(index);
+            return false;
+        }
+
+        Unite(index, old);
+        return true;
+    }
+
+    private bool MayHold(NodeName node, RecordKey key, Row row) =>
+        _layout.Holds(node, key, row) || _found.Headers.Values.Any(header => header.Relied.Any(layout => layout.Holds(node, key, row)));
+
     private bool CanDoWithoutRestored(RecordKey key, List<RoutedHeader> headers)
     {
         var intact = headers.FindAll(header => !DeletedRows.MayBeOn(header));
         return _layout.IsScattered ? Completeness.OfTable(intact, areAll: false) : Completeness.OfKey(key, intact, areAll: false);
     }
 
-    /// <summary>A write would store the old values of a restored node for good, so they count only if the other nodes cannot answer.</summary>
+    /// <summary>Sets the old values of a restored node aside.</summary>
     private void Unite(int index, Row row, RoutedHeader? from)
     {
         if (from is null || !DeletedRows.MayBeOn(from))
@@ -345,8 +367,9 @@ internal sealed class RoutedLookup
         }
 
         var expiry = ExpiryRule.Of(_table);
-        (_restored ??= [])[index] = RowUnion.Of(_restored.GetValueOrDefault(index), row, expiry);
-        if (DeletedRows.RecentPartOf(row, _routed.Table.Now, expiry) is { } recent) Unite(index, recent);
+        var recent = DeletedRows.RecentPartOf(row, _routed.Table.Now, expiry);
+        if (recent is not null) Unite(index, recent);
+        if (!ReferenceEquals(recent, row)) (_restored ??= [])[index] = RowUnion.Of(_restored.GetValueOrDefault(index), row, expiry);
     }
 
     private void Unite(int index, Row row) => _found[index] = _found[index] is { } known ? RowUnion.Of(known, row, ExpiryRule.Of(_table)) : row;
