@@ -17,6 +17,7 @@ internal static class AgreementComposition
             Wake = all.Wake,
             MayAskForReadLeases = cluster.Consensus.MayAskForReadLeases,
             MayGrantReadLeases = cluster.Consensus.MayGrantReadLeases,
+            MayGrantShortLeases = cluster.Consensus.MayGrantShortLeases,
             Voters = () => cluster.Consensus.OtherVoters,
             OlderMembers = () => tables.OlderMembers(),
         };

@@ -78,6 +78,9 @@ internal sealed class ConsensusFeature : IConsensus
     public bool MayGrantReadLeases() => MayAskForReadLeases()
         && (OtherVoters ?? []).All(voter => _view.Versions.Cluster.Runs(voter, ClusterVersion.V040));
 
+    /// <inheritdoc cref="Agreement.AgreementParts.MayGrantShortLeases"/>
+    public bool MayGrantShortLeases() => (OtherVoters ?? []).All(voter => _view.Versions.Cluster.Runs(voter, ClusterVersion.V050));
+
     /// <summary>Runs when the node is about to stop, while it can still reach the leader.</summary>
     public Func<Task> Leaving { get; set; } = () => Task.CompletedTask;
 

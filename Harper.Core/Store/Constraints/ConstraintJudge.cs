@@ -159,8 +159,10 @@ internal sealed class ConstraintJudge(RowSpace rows)
                 continue;
             if (!isDue(change.Table, key.Index.Name, key.Index.Deferral)) continue;
             if ((isLatest ? written : key.ValuesOf(rows.Read(change.Table, change.Key), rows.Expressions)) is not { } values) continue;
-            if (Owner(change.Table, key, values, change.Key) is { } owner) throw Taken(change.Table, key.Index, values, owner.Key);
-            LockValue(change.Table, key, values);
+            var isReserved = isLatest && HasNewParent(change.Table, key, change.After.Value);
+            var found = isReserved ? rows.FindWritten(change.Table, key.Lookup, values, change.Key) : Owner(change.Table, key, values, change.Key);
+            if (found is { } owner) throw Taken(change.Table, key.Index, values, owner.Key);
+            if (!isReserved) LockValue(change.Table, key, values);
         }
     }
 
@@ -189,6 +191,9 @@ internal sealed class ConstraintJudge(RowSpace rows)
         var nulls = values.Count(StoredValues.IsNull);
         if (nulls == values.Length || (nulls > 0 && !reference.Key.MatchesFully)) return;
         if (nulls > 0 || reference.InParent.Taking(reference.InChild, values) is not { } sought) throw Breaches.NoParent(reference, values);
+
+        // No other transaction can see a new parent, so it needs no lock.
+        if (IsNewParent(reference, sought)) return;
         var parents = Snapshot?.Table(reference.Parent.Name.Value) ?? reference.Parent;
         foreach (var parent in (Snapshot ?? rows).Find(parents, reference.InParent, sought, isParent: true))
         {
@@ -232,6 +237,27 @@ internal sealed class ConstraintJudge(RowSpace rows)
         Locks?.Lookups.Add(RowSearch.Of(reference.Child, reference.InChild, sought));
         return rows.Find(reference.Child, reference.InChild, sought);
     }
+
+    /// <summary>
+    /// Whether a unique key includes the key of a parent that this transaction has inserted. No other transaction can then have or get that
+    /// value, so it needs neither a lock nor a lookup in storage. The leader still checks it at the commit.
+    /// </summary>
+    private bool HasNewParent(TableDefinition table, UniqueKey key, in EncodedRecord row)
+    {
+        if (table.Declaration!.ForeignKeys.IsEmpty) return false;
+        foreach (var reference in Of(table).Parents)
+        {
+            if (!rows.HasOnlyInserted(reference.Parent) || !reference.IsPartOf(key)) continue;
+            var values = reference.InChild.ValuesOf(row, rows.Expressions);
+            if (Array.Exists(values, StoredValues.IsNull)) continue;
+            if (reference.InParent.Taking(reference.InChild, values) is { } sought && IsNewParent(reference, sought)) return true;
+        }
+
+        return false;
+    }
+
+    private bool IsNewParent(Reference reference, ReadOnlyMemory<byte>[] sought) =>
+        rows.HasOnlyInserted(reference.Parent) && rows.FindWritten(reference.Parent, reference.InParent, sought) is not null;
 
     private WantedLock RowLock(TableDefinition table, RecordKey key) =>
         WantedLock.OfRow(rows.Database, table.Name, new RecordKey(key.Span.ToArray()), LockMode.ForKeyShare);

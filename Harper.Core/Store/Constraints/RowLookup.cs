@@ -69,6 +69,14 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
         return new(0, [trimmed == 0 ? $"/unique({names})" : $"/references({names})"], Recipe, IsOwn: false);
     }
 
+    /// <summary>The position of a column among the parts, if an index of stored values can serve it. Otherwise -1.</summary>
+    public int PlaceOf(string column)
+    {
+        for (var place = 0; place < parts.Length; place++)
+            if (parts[place].Column == column && IsIndexable(Types[place])) return place;
+        return -1;
+    }
+
     public ReadOnlyMemory<byte>[] ValuesOf(in EncodedRecord row, IExpressions expressions)
     {
         var values = new ReadOnlyMemory<byte>[parts.Length];

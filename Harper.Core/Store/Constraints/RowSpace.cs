@@ -62,6 +62,9 @@ internal abstract class RowSpace
     /// <summary>Whether a row that has just been read will expire.</summary>
     public virtual bool Expires(TableDefinition table, RecordKey key) => false;
 
+    /// <summary>Whether the transaction has only inserted into the table, and holds the locks on the unique values of those rows.</summary>
+    public virtual bool HasOnlyInserted(TableDefinition table) => false;
+
     /// <summary>The next value of a sequence, for a default.</summary>
     public abstract long Next(string sequence);
 
@@ -121,6 +124,15 @@ internal abstract class RowSpace
             foreach (var key in blocks ? Candidates(other, lookup, values) : [])
                 if (Read(other, key) is { } intent && Matches(intent, lookup, values)) throw IntentConflict.Error(other.Name);
         }
+    }
+
+    /// <summary>The first such row among those that the transaction has written.</summary>
+    public KeyedRow? FindWritten(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values, RecordKey? except = null)
+    {
+        var (forms, recent) = Written(table);
+        foreach (var key in recent.Candidates(forms, lookup, lookup.IdentityOf(values), Expressions))
+            if (key != except && Read(table, key) is { } row && Matches(row, lookup, values)) return new KeyedRow(key, row);
+        return null;
     }
 
     /// <inheritdoc cref="Indexed"/>
@@ -195,19 +207,12 @@ internal abstract class RowSpace
     /// <summary>The keys of the entries of a declared index that begin so; null: such indexes cannot be read here.</summary>
     protected abstract IEnumerable<RecordKey>? Entries(TableDefinition table, byte[] prefix);
 
-    private static int PlaceOf(RowLookup lookup, string column)
-    {
-        for (var place = 0; place < lookup.Parts.Length; place++)
-            if (lookup.Parts[place].Column == column && RowLookup.IsIndexable(lookup.Types[place])) return place;
-        return -1;
-    }
-
     private bool Matches(in EncodedRecord row, RowLookup lookup, ReadOnlyMemory<byte>[] values) =>
         !WriteIntents.IsDeletion(row) && (lookup.HasSameBytes(row, values) || lookup.IdentityOf(row, Expressions) == lookup.IdentityOf(values));
 
     private IEnumerable<RecordKey> Candidates(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values)
     {
-        if (PlaceOf(lookup, table.PrimaryKey) is >= 0 and var ofKey)
+        if (lookup.PlaceOf(table.PrimaryKey) is >= 0 and var ofKey)
             return StoredValues.IsNull(values[ofKey]) || values[ofKey].Length > RecordKey.MaxBytes ? [] : [KeyOf(table, values[ofKey])];
         var (forms, recent) = Written(table);
         var readable = WithCompleteIndexes(table);
@@ -239,7 +244,7 @@ internal abstract class RowSpace
         var (start, scratch) = (prefix.Length, new ByteBuilder(32));
         foreach (var name in index.Attributes)
         {
-            if (!DeclaredEntries.TryWriteValue(prefix, values[PlaceOf(lookup, name)].Span, scratch))
+            if (!DeclaredEntries.TryWriteValue(prefix, values[lookup.PlaceOf(name)].Span, scratch))
                 return Entries(table, [.. prefix.Slice(0, start), .. DeclaredIndex.Odd]);
         }
 
@@ -255,7 +260,7 @@ internal abstract class RowSpace
             if (index is not { Id: > 0, IsOfWords: false }) continue;
             if (index.Recipe == lookup.Recipe) return index;
             var isBetter = best is null || index.Attributes.Length > best.Attributes.Length;
-            foreach (var name in index.Attributes) isBetter = isBetter && PlaceOf(lookup, name) >= 0;
+            foreach (var name in index.Attributes) isBetter = isBetter && lookup.PlaceOf(name) >= 0;
             if (isBetter) best = index;
         }
 

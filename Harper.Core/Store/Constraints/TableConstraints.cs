@@ -56,6 +56,15 @@ internal sealed class Reference(ForeignKeyDeclaration key, TableDefinition child
 
     public RowLookup InParent { get; } = RowLookup.Of(parent.Declaration!, key.ParentColumns);
 
+    /// <summary>Whether rows with equal values in a unique key of the child table always have the same, existing parent.</summary>
+    public bool IsPartOf(UniqueKey unique)
+    {
+        if (key is not { IsValid: true, Deferral: Deferral.NotDeferrable } || unique.Index.Where is not null) return false;
+        foreach (var column in key.Columns)
+            if (unique.Lookup.PlaceOf(column) < 0) return false;
+        return true;
+    }
+
     public ReferentialAction ActionOn(RowChange ofParent) => ofParent.After is null ? key.OnDelete : key.OnUpdate;
 }
 

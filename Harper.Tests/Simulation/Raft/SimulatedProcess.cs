@@ -98,11 +98,14 @@ internal sealed class SimulatedProcess : IDatabaseDirectory, IClock
         Voters = () => consensus.OtherVoters,
         MayAskForReadLeases = () => true,
         MayGrantReadLeases = () => true,
+        MayGrantShortLeases = () => true,
         Limits = !_cluster.Setup.Has(Feature.SmallThresholds) ? CommitLimits.Default : new CommitLimits
         {
             BatchProposals = _cluster.Setup.Pick("batch", 1, 2, 1000),
             InFlightBytes = _cluster.Setup.Pick("in flight", 300, 1 << 20),
             OverlapProposals = 2,
+            ShortLeaseMs = _cluster.Setup.Pick("short lease", 25, 400),
+            IdleTableMs = 50,
         },
     };
 

@@ -86,6 +86,12 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     /// <summary>Whether the transaction has inserted, updated or deleted a row.</summary>
     public bool HasWritten(TableDefinition table, RecordKey key) => Pending.Of(database, table.Name).Rows.ContainsKey(SqlKeyOf(table, key));
 
+    /// <summary>The rows of the running statement have no locks yet. Replication ignores local locks, and DDL or intents may hide earlier writes.</summary>
+    public override bool HasOnlyInserted(TableDefinition table) =>
+        Pending.Schema is null && table.Declaration is { Placement.IsByCluster: true }
+        && Pending.Of(database, table.Name) is { HasUpdates: false, Recent: not null } own
+        && ReferenceEquals(own, context.Pending.Of(database, table.Name));
+
     /// <summary>The version of the stored row that was read last, or 0 for any other row.</summary>
     public double VersionOf(in EncodedRecord row) => row.Values.Equals(_lastRead.Values) ? _lastRead.Version : 0;
 

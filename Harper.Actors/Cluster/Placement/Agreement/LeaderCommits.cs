@@ -2,9 +2,7 @@ using Harper.Actors.Commit;
 using Harper.Actors.Consensus;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
-using Harper.Core.Identity;
 using Harper.Core.Operations;
-using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Microsoft.Extensions.Logging;
 
@@ -26,6 +24,8 @@ internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver drive
     public bool IsAppendPending => _isAppendPending;
 
     public LeaderReadLeases Leases => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, driver.Decided, this, parts));
+
+    public GrantedShortLeases ShortLeases { get; init; } = new(CommitLimits.Default, inheritedUntilMs: 0);
 
     public LeaderSequences Sequences => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(lead, driver.Decided.Name, this, parts));
 
@@ -56,7 +56,9 @@ internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver drive
         IDisposable? invalidated = null;
         try
         {
-            var invalidating = Leases.AreInUse ? Leases.InvalidateAsync(ChangedBy(entry)) : default;
+            var now = parts.Time.MonotonicMs();
+            var (number, notBefore) = ShortLeases.BeginWrite(entry, now);
+            var invalidating = notBefore > now || Leases.AreInUse ? WaitForLeasesAsync(entry, notBefore) : default;
             var isDelayed = _isAppendPending = !invalidating.IsCompleted;
             invalidated = await invalidating.ConfigureAwait(false);
             driver.OwnEntries[entry.Bytes] = entry;
@@ -64,6 +66,7 @@ internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver drive
             _isAppendPending = false;
             if (isDelayed) driver.Wake();
             await appending.ConfigureAwait(false);
+            ShortLeases.OnCommitted(number);
             return EntryOutcome.Committed;
         }
         catch (Exception failure) when (failure is NotLeadingException or UndecidedException)
@@ -89,10 +92,12 @@ internal sealed partial class LeaderCommits(ILeadership lead, CommitDriver drive
         return work is null ? null : driver.WakeAfter(work);
     }
 
-    /// <summary>Only the entry knows the tables that cascades have changed.</summary>
-    private static IEnumerable<TableName> ChangedBy(Decision entry) => !entry.Drops.IsEmpty || entry.Last.Origin != entry.Basis.Origin
-        ? [HiddenTables.Schema]
-        : entry.Transactions.SelectMany(each => each.Changes).Where(change => change.Kind != ChangeKind.Message).Select(change => change.Table);
+    private async ValueTask<IDisposable?> WaitForLeasesAsync(Decision entry, long notBeforeMs)
+    {
+        while (notBeforeMs - parts.Time.MonotonicMs() is > 0 and var leftMs)
+            await Task.Delay(TimeSpan.FromMilliseconds(leftMs), parts.Time).ConfigureAwait(false);
+        return await Leases.InvalidateAsync(entry.ChangedTables()).ConfigureAwait(false);
+    }
 
     /// <summary>Waiting for lease holders before the queue lets writes to other tables pass.</summary>
     private async Task<Verdict> InvalidateAndProposeAsync(Proposal proposal, CancellationToken deadline)

@@ -18,6 +18,10 @@ internal sealed class LeaderTerm(ILeadership lead, TablesMachine machine, Agreem
     private readonly ConcurrentDictionary<DatabaseName, LeaderCommits> _commits = new();
     private readonly string _group = lead.Group.ToString("N");
 
+    /// <summary>Nothing records the short leases that an earlier leader has granted, so the first writes wait for them.</summary>
+    private readonly long _inheritedUntilMs =
+        lead.EarlierTerm > 0 && parts.Others.All.Count > 0 ? parts.Time.MonotonicMs() + parts.Limits.ShortLeaseExpiryMs : 0;
+
     public ILeadership Lead => lead;
 
     public LeaderLocks Locks { get; } = LeaderLocks.Open(lead, parts);
@@ -26,7 +30,10 @@ internal sealed class LeaderTerm(ILeadership lead, TablesMachine machine, Agreem
         Locks, (proposal, deadline) => CommitsOf(proposal.Database).DecideAsync(proposal, deadline), parts.Log, lead.Lost, lead.Closing));
 
     public LeaderCommits CommitsOf(DatabaseName database) => _commits.GetValueOrDefault(database)
-        ?? _commits.GetOrAdd(database, new LeaderCommits(lead, machine.DriverOf(database), machine.Time, parts));
+        ?? _commits.GetOrAdd(database, new LeaderCommits(lead, machine.DriverOf(database), machine.Time, parts)
+        {
+            ShortLeases = new(parts.Limits, _inheritedUntilMs),
+        });
 
     public async Task<Verdict> ProposeAsync(NodeName asker, Proposal proposal, CancellationToken cancellation)
     {
@@ -75,9 +82,17 @@ internal sealed class LeaderTerm(ILeadership lead, TablesMachine machine, Agreem
             granted = granted with { Values = values, HasKeyLocks = !keys.IsEmpty && Locks.TryAdd(request, keys) };
         }
 
+        if (!request.TablesToLease.IsEmpty && asker != parts.Others.Self)
+            granted = granted with { LeasedTables = GrantShortLease(database, request.TablesToLease) };
         var index = TryReadIndex(database) ?? await ReadIndexAsync(database, cancellation).ConfigureAwait(false);
         granted.Index = request.ReadsOnlyLockedRows && parts.Databases.Find(database) is { } own ? index.OfRows(request.Wanted, own.Engine) : index;
         return granted;
+    }
+
+    private ImmutableArray<TableName> GrantShortLease(DatabaseName name, ImmutableArray<TableName> asked)
+    {
+        if (!parts.MayGrantShortLeases() || parts.Databases.Find(name)?.Engine.Catalog is not { } catalog) return [];
+        return CommitsOf(name).ShortLeases.Grant(asked.Where(table => catalog.Find(table) is { IsAgreed: true }), parts.Time.MonotonicMs());
     }
 
     private async ValueTask<ReadIndex> ReadIndexAsync(DatabaseName database, CancellationToken cancellation)

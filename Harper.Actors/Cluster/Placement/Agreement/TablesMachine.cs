@@ -6,6 +6,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
+using Harper.Core.Consensus;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Storage.Layout;
@@ -26,6 +27,8 @@ internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes O
     /// <summary>Measures leases and deadlines.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    public LeaseTime LeaseNow => new(Time.MonotonicMs(), (long)Clock.NowMs);
+
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
     /// <inheritdoc cref="LeaderLocks.Resume"/>
@@ -45,6 +48,9 @@ internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes O
 
     /// <summary>Whether every node that could lead next is known to respect read leases.</summary>
     public Func<bool> MayGrantReadLeases { get; init; } = () => false;
+
+    /// <summary>The same for short read leases.</summary>
+    public Func<bool> MayGrantShortLeases { get; init; } = () => false;
 
     /// <inheritdoc cref="AgreedTables.OlderMembers"/>
     public Func<List<NodeName>> OlderMembers { get; init; } = () => [];
@@ -73,7 +79,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         typeof(TablesMachine), typeof(LeaderTerm), typeof(LeaderCommits), typeof(DraftResolution), typeof(Proposal), typeof(Decision),
         typeof(CommitMachine), typeof(CommitBatch), typeof(ProposalQueue), typeof(InFlightRows),
         typeof(LeaderLocks), typeof(LockSessions), typeof(LockQueues), typeof(TransferredLocks), typeof(RequiredLocks),
-        typeof(LeaderReadLeases), typeof(GrantedReadLeases),
+        typeof(LeaderReadLeases), typeof(GrantedReadLeases), typeof(GrantedShortLeases),
     ];
 
     public DecidedChanges? Find(DatabaseName database) => FindDriver(database)?.Decided;

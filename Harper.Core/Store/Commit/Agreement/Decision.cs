@@ -52,6 +52,11 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     /// <summary>The version of the origin's transaction before the first one here.</summary>
     public double Previous => Basis.Origin == Last.Origin ? Basis.Version : 0;
 
+    /// <summary>For an entry that this node has encoded. It includes what cascades have changed. The schema table stands for all tables.</summary>
+    public IEnumerable<TableName> ChangedTables() => !Drops.IsEmpty || Last.Origin != Basis.Origin
+        ? [HiddenTables.Schema]
+        : Transactions.SelectMany(each => each.Changes).Where(change => change.Kind != ChangeKind.Message).Select(change => change.Table);
+
     public Decision With(ImmutableArray<Transaction> transactions)
     {
         var to = (_buffer ??= new ByteBuilder(1024)).Clear().Byte(Format).Text(Database.Value).Text(Basis.Origin.Value).Double(Basis.Version);

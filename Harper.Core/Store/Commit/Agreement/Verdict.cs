@@ -53,7 +53,13 @@ internal sealed record Verdict(Stamp Last, CommitResult Result)
         while (done.Count < done.Capacity) done.Add(parser.Byte() != 0);
         var added = ImmutableArray<string>.Empty;
         while (parser.Left > 0) added = added.Add(parser.Name());
-        if (done.Count == 0) return Current(last, [.. added.Select(TableDrop.Parse).OfType<TableDrop>()]);
+        if (done.Count == 0 && added.IsEmpty) return Current(last, []);
+        if (done.Count == 0)
+        {
+            var others = added.RemoveAll(text => TableDrop.Parse(text) is not null);
+            return new Verdict(last, new CommitResult.Written(default, [], others)) { Drops = [.. added.Select(TableDrop.Parse).OfType<TableDrop>()] };
+        }
+
         return new Verdict(last, new CommitResult.Written(version > 0 ? new Stamp(version, origin) : default, done.MoveToImmutable(), added) { Drawn = drawn });
     }
 

@@ -190,8 +190,12 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction) 
     }
 
     /// <summary>Returns when this node has all that was decided for a database before the call.</summary>
-    public Task CatchUpAsync(DatabaseName database, CancellationToken cancellation) =>
-        Cluster.IsCurrentHere(database, isWork: true) ? Task.CompletedTask : CatchUpAsync(database, ReadIndexRequest, cancellation);
+    public Task CatchUpAsync(DatabaseName database, CancellationToken cancellation) => CatchUpAsync(database, [], cancellation);
+
+    /// <param name="onlyRead">If the caller reads only these tables, a short read lease can save the request.</param>
+    public Task CatchUpAsync(DatabaseName database, ImmutableArray<TableName> onlyRead, CancellationToken cancellation) =>
+        Cluster.IsCurrentHere(database, isWork: true) || (!onlyRead.IsEmpty && Cluster.IsLeasedHere(database, onlyRead))
+            ? Task.CompletedTask : CatchUpAsync(database, ReadIndexRequest, cancellation);
 
     /// <returns>False if a lock that the question names is not free.</returns>
     private async Task<bool> CatchUpAsync(DatabaseName database, LockRequest question, CancellationToken cancellation)

@@ -57,7 +57,11 @@ internal sealed partial class PgStatementLocks
         if (named.OnlyReads is not { } database)
             return offered == LockStrategy.Deferred && TryDefer(relations) ? Task.CompletedTask : LockTablesAsync();
         var isCurrent = _transaction.Isolation is not null || _transaction.Settings.ReadsLocally || database == CaughtUp;
-        return isCurrent ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
+        if (isCurrent) return Task.CompletedTask;
+
+        // Policies and routines may read other tables.
+        var readsOthers = session.Caller.Rules is not null || CallsRoutines;
+        return _locks.CatchUpAsync(database, readsOthers ? [] : named.ReadTables, cancellation);
     }
 
     private LockStrategy StrategyFor(StatementRelations named, PgTable target)

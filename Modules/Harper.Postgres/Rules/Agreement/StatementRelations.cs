@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 
 namespace Harper.Core.Sql.Postgres;
@@ -24,6 +25,10 @@ internal sealed class StatementRelations
         else if (!statement.LocksRows && All is [PgTable first, ..] && All.TrueForAll(relation => IsDeclaredIn(relation, first.Database)))
         {
             OnlyReads = first.Database;
+
+            // Computed attributes may read other tables.
+            var tables = All.ConvertAll(relation => ((PgTable)relation!).Definition);
+            if (tables.TrueForAll(table => table.Derived.Items.IsEmpty)) ReadTables = [.. tables.Select(table => table.Name).Distinct()];
         }
     }
 
@@ -56,6 +61,9 @@ internal sealed class StatementRelations
 
     /// <summary>Set if the statement takes no locks, and names only strongly consistent tables that SQL has created in this database.</summary>
     public DatabaseName? OnlyReads { get; }
+
+    /// <summary>The tables of <see cref="OnlyReads"/>. Empty if reading them can involve others.</summary>
+    public ImmutableArray<TableName> ReadTables { get; } = [];
 
     private static bool IsDeclaredIn(PgRelation? relation, DatabaseName database) =>
         relation is PgTable { Definition: { IsAgreed: true, Declaration.IsMaterializedView: false } } table && table.Database == database;

@@ -24,6 +24,9 @@ internal sealed record PendingTable(ImmutableSortedDictionary<object, EncodedRec
     /// <summary>A row was written under locks that hold only on this node, so another node may have changed the table since.</summary>
     public bool HasLocalLocks { get; init; }
 
+    /// <summary>The transaction has updated or deleted a row.</summary>
+    public bool HasUpdates { get; init; }
+
     /// <summary>For a list of a unique attribute's name and a value, the key of the record that got this value last.</summary>
     public ImmutableDictionary<object, object> Owners { get; init; } = ImmutableDictionary.Create<object, object>(SqlOrder.Equality);
 
@@ -193,6 +196,7 @@ internal sealed record PendingRows(ImmutableArray<PendingTable> Tables, Immutabl
         {
             Name = write.Table,
             HasLocalLocks = own.HasLocalLocks || table.Definition.HasLocalConstraints,
+            HasUpdates = own.HasUpdates || write.Mode != WriteMode.Insert,
             Rows = others.Add(key, isUnseen ? null : after),
             Undeclared = undeclared,
             Owners = owners,

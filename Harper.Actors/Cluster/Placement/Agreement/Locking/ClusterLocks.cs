@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Actors.Dispatch;
@@ -17,6 +18,7 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
 
     private readonly ConcurrentDictionary<DatabaseName, SharedRequest<LockGrant>> _reads = new();
+    private readonly ConcurrentDictionary<DatabaseName, HeldShortLease> _shortLeases = new();
     private volatile DatabaseHandle? _inUse;
     private long _requests;
 
@@ -51,6 +53,14 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
         }
     }
 
+    /// <summary>Whether a short read lease lets a read of these tables begin now.</summary>
+    public bool IsLeasedHere(DatabaseName name, ImmutableArray<TableName> tables)
+    {
+        if (IsLeaderDistant) return false;
+        var lease = _shortLeases.GetOrAdd(name, static (_, limits) => new(limits), all.Parts.Limits);
+        return lease.BeginRead(tables, all.Parts.LeaseNow) is { } index && Has(name, index);
+    }
+
     public void CountRequest() => Interlocked.Increment(ref _requests);
 
     public bool Has(DatabaseName name, ReadIndex index)
@@ -79,8 +89,19 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
         return found is not null;
     }
 
-    private SharedRequest<LockGrant> ReadsOf(DatabaseName database) =>
-        new(() => SendAsync(new LockCall(database, new LockRequest(LockStep.Read)), default).AsTask(), Time, all.Parts.SharedReads);
+    private SharedRequest<LockGrant> ReadsOf(DatabaseName database) => new(() => SendReadAsync(database), Time, all.Parts.SharedReads);
+
+    private async Task<LockGrant> SendReadAsync(DatabaseName database)
+    {
+        var (lease, sentAt) = (_shortLeases.GetValueOrDefault(database), all.Parts.LeaseNow);
+        var wanted = lease?.Wanted(sentAt.MonotonicMs) ?? [];
+
+        // Other nodes may be too far away to get the answer before the lease expires.
+        var request = new LockRequest(LockStep.Read) { TablesToLease = wanted.IsEmpty || consensus.OtherVoters is null ? [] : wanted };
+        var answer = await SendAsync(new LockCall(database, request), default).ConfigureAwait(false);
+        lease?.OnAnswer(wanted, answer, sentAt);
+        return answer;
+    }
 
     private async ValueTask<LockGrant> SendAsync(LockCall call, CancellationToken cancellation)
     {

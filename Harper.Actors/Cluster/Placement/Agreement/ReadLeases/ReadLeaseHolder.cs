@@ -1,7 +1,6 @@
 using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
-using Harper.Core.Consensus;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Positions;
@@ -35,14 +34,12 @@ internal sealed class ReadLeaseHolder(DatabaseName name, AgreedDatabases all, Fu
 
     private TimeProvider Time => all.Parts.Time;
 
-    private LeaseTime Now => new(Time.MonotonicMs(), (long)all.Parts.Clock.NowMs);
-
     public void NoteRead() => Volatile.Write(ref _usedUntil, Time.MonotonicMs() + IdleMs);
 
     /// <summary>Whether the local replica has every write to the table that any client can have seen.</summary>
     public bool Covers(IDatabaseHandle database, TableName table)
     {
-        if (_lease.Needs(table, Now) is not { } needs || !ReferenceEquals(_checked, database.Engine.Catalog)) return false;
+        if (_lease.Needs(table, all.Parts.LeaseNow) is not { } needs || !ReferenceEquals(_checked, database.Engine.Catalog)) return false;
 
         // On an edge, or with narrowed directions, a version may have arrived without the rows.
         var positions = database.Engine.Positions;
@@ -120,7 +117,7 @@ internal sealed class ReadLeaseHolder(DatabaseName name, AgreedDatabases all, Fu
     private async Task RenewAsync()
     {
         var (asked, request) = Begin(ReadLeaseStep.Renew);
-        var sentAt = Now;
+        var sentAt = all.Parts.LeaseNow;
         if (await AskAsync(request).ConfigureAwait(false) is not { } answer) return;
         lock (_gate) _lease = _lease.Renewed(asked, sentAt, new ByteParser(answer.Span).Number());
     }

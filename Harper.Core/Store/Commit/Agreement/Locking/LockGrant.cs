@@ -32,7 +32,7 @@ internal readonly record struct ReadIndex(Stamp Last, ImmutableArray<TableDrop> 
 /// <remarks>It has the bytes of a <see cref="Verdict"/>, because the hubs of every release decode and forward those.</remarks>
 internal sealed record LockGrant(ReadIndex Index)
 {
-    private const string KeysLocked = "locked";
+    private const string KeysLocked = "locked", LeasePrefix = "/lease/";
 
     /// <summary>The leader sets it after granting the locks, so that it includes what their last holder has written.</summary>
     public ReadIndex Index { get; set; } = Index;
@@ -57,12 +57,20 @@ internal sealed record LockGrant(ReadIndex Index)
     /// <summary>The rows that have these values as their keys were locked too, as one more batch.</summary>
     public bool HasKeyLocks { get; init; }
 
+    /// <summary>For a plain read: no write to these tables commits before the short read lease has expired.</summary>
+    public ImmutableArray<TableName> LeasedTables { get; init; } = [];
+
     public static LockGrant Refused(LockRefusal refusal) => new(ReadIndex.None) { Refusal = refusal };
 
     public ReadOnlyMemory<byte> Write()
     {
         if (Refusal is { } refusal) throw refusal.ToError();
-        if (!IsServed) return Verdict.Current(Index.Last, Index.Drops).Write();
+        if (!IsServed)
+        {
+            var leases = ImmutableArray.CreateRange(LeasedTables, static table => LeasePrefix + table.Value);
+            return new Verdict(Index.Last, new CommitResult.Written(default, [], leases)) { Drops = Index.Drops }.Write();
+        }
+
         var texts = ImmutableArray.CreateRange(Values, static value => value.ToString(CultureInfo.InvariantCulture));
         if (HasKeyLocks) texts = texts.Add(KeysLocked);
         return new Verdict(Index.Last, new CommitResult.Written(new Stamp(Term, default), [!HasCredit, .. Groups], texts)).Write();
@@ -72,7 +80,8 @@ internal sealed record LockGrant(ReadIndex Index)
     {
         var verdict = Verdict.Read(bytes);
         var index = new ReadIndex(verdict.Last, verdict.Drops);
-        if (verdict.Result is not CommitResult.Written { Done: [var lacksCredit, .. var groups] } fields) return new LockGrant(index);
+        if (verdict.Result is not CommitResult.Written { Done: [var lacksCredit, .. var groups] } fields)
+            return new LockGrant(index) { LeasedTables = LeasedTablesIn(verdict) };
         var numbers = fields.NewAttributes.Remove(KeysLocked);
         return new LockGrant(index)
         {
@@ -84,4 +93,8 @@ internal sealed record LockGrant(ReadIndex Index)
             HasKeyLocks = numbers.Length < fields.NewAttributes.Length,
         };
     }
+
+    private static ImmutableArray<TableName> LeasedTablesIn(Verdict verdict) =>
+        verdict.Result is not CommitResult.Written { NewAttributes: [_, ..] texts } ? []
+        : [.. from text in texts where text.StartsWith(LeasePrefix, StringComparison.Ordinal) select new TableName(text[LeasePrefix.Length..])];
 }

@@ -44,6 +44,7 @@ internal enum LockWait : byte
 internal sealed record LockRequest(LockStep Step)
 {
     private const byte CreditFlag = 1, CountersFlag = 2, OptimisticFlag = 4, UncheckedFlag = 8, DrawFlag = 16, RowFlag = 32, SupersedesFlag = 64;
+    private const byte LeaseFlag = 128;
 
     public Guid Session { get; set; }
 
@@ -89,6 +90,9 @@ internal sealed record LockRequest(LockStep Step)
     /// <summary>For writes with DDL: their <see cref="SupersededVersion"/>. An older leader ignores it.</summary>
     public double Supersedes { get; init; }
 
+    /// <summary>For <see cref="LockStep.Read"/>: asks for a short read lease on these tables. An older leader ignores it.</summary>
+    public ImmutableArray<TableName> TablesToLease { get; init; } = [];
+
     public bool HoldsAny => Depth > 0 || !OfSession.IsEmpty;
 
     public bool HasWrites => Step is LockStep.Write or LockStep.Commit;
@@ -105,12 +109,12 @@ internal sealed record LockRequest(LockStep Step)
         foreach (var batch in Batches) Write(to, batch);
         var flags = (WantsCredit ? CreditFlag : 0) | (WantsCounters ? CountersFlag : 0) | (IsOptimistic ? OptimisticFlag : 0)
             | (UncheckedTables.IsEmpty ? 0 : UncheckedFlag) | (Draw is null ? 0 : DrawFlag) | (ReadsOnlyLockedRows ? RowFlag : 0)
-            | (Supersedes > 0 ? SupersedesFlag : 0);
+            | (Supersedes > 0 ? SupersedesFlag : 0) | (TablesToLease.IsEmpty ? 0 : LeaseFlag);
         if (flags != 0) to.Byte((byte)flags);
-        if (!UncheckedTables.IsEmpty) to.Number(UncheckedTables.Length);
-        foreach (var table in UncheckedTables) to.Text(table);
+        if (!UncheckedTables.IsEmpty) WriteNames(to, UncheckedTables);
         Draw?.WriteTo(to);
         if (Supersedes > 0) to.Double(Supersedes);
+        if (!TablesToLease.IsEmpty) WriteNames(to, ImmutableArray.CreateRange(TablesToLease, static table => table.Value));
     }
 
     public static LockRequest Read(ref ByteParser parser)
@@ -122,8 +126,6 @@ internal sealed record LockRequest(LockStep Step)
         var batches = parser.Count() is > 0 and var count ? new ImmutableArray<WantedLock>[count] : [];
         foreach (ref var batch in batches.AsSpan()) batch = ReadLocks(ref parser);
         var flags = parser.Left > 0 ? parser.Byte() : 0;
-        ImmutableArray<string> tables = [];
-        for (var left = (flags & UncheckedFlag) == 0 ? 0 : parser.Count(); left > 0; left--) tables = tables.Add(parser.Name());
         return new LockRequest(step)
         {
             Session = session,
@@ -139,10 +141,24 @@ internal sealed record LockRequest(LockStep Step)
             WantsCredit = (flags & CreditFlag) != 0,
             WantsCounters = (flags & CountersFlag) != 0,
             IsOptimistic = (flags & OptimisticFlag) != 0,
-            UncheckedTables = tables,
+            UncheckedTables = (flags & UncheckedFlag) == 0 ? [] : ReadNames(ref parser),
             Draw = (flags & DrawFlag) == 0 ? null : SequenceDraw.Read(ref parser),
             Supersedes = (flags & SupersedesFlag) == 0 ? 0 : parser.Double(),
+            TablesToLease = (flags & LeaseFlag) == 0 ? [] : ImmutableArray.CreateRange(ReadNames(ref parser), static name => new TableName(name)),
         };
+    }
+
+    private static void WriteNames(ByteBuilder to, ImmutableArray<string> names)
+    {
+        to.Number(names.Length);
+        foreach (var name in names) to.Text(name);
+    }
+
+    private static ImmutableArray<string> ReadNames(ref ByteParser parser)
+    {
+        var names = new string[parser.Count()];
+        foreach (ref var name in names.AsSpan()) name = parser.Name();
+        return ImmutableCollectionsMarshal.AsImmutableArray(names);
     }
 
     /// <summary>A run of locks in one table names it once.</summary>

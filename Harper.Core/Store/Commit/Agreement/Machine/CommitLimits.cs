@@ -34,4 +34,13 @@ internal sealed record CommitLimits
 
     /// <summary>How long a proposal waits for an index that is being built.</summary>
     public int IndexWaitMs { get; init; } = 4000;
+
+    /// <summary>How long a follower uses a short read lease. It is not sent, so no release may change it.</summary>
+    public int ShortLeaseMs { get; init; } = 25;
+
+    /// <summary>How long the leader honours it, with a margin for a follower whose clock is 10% slower, and for the resolution of clocks.</summary>
+    public int ShortLeaseExpiryMs => ShortLeaseMs * 6 / 5;
+
+    /// <summary>A table gets short leases once it has not been written for so long.</summary>
+    public int IdleTableMs { get; init; } = 5000;
 }
