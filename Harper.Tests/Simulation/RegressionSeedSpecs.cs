@@ -786,6 +786,8 @@ public sealed class RegressionSeedSpecs
         + "DiskRollback,Swarm")]
     [InlineData("353240124:Eventual,FullySharded,ShardByValue,HotCounter,DeferredSync,SmallThresholds,Trim,Purge,Partitions,Stalls,Crashes,ReadErrors,"
         + "Corruption,DiskRollback,CounterRuns,Swarm")]
+    // Fails if a write does not wait for a short read lease.
+    [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.
     [InlineData("552557010:FullySharded,ShardByValue,SmallThresholds,Purge,Resync,Restore,Partitions,Crashes,FullDisk,Swarm")]
     // A repaired leaf restored sharded rows from its log, and kept them for good.

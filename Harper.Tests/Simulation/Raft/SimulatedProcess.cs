@@ -104,7 +104,7 @@ internal sealed class SimulatedProcess : IDatabaseDirectory, IClock
             BatchProposals = _cluster.Setup.Pick("batch", 1, 2, 1000),
             InFlightBytes = _cluster.Setup.Pick("in flight", 300, 1 << 20),
             OverlapProposals = 2,
-            ShortLeaseMs = _cluster.Setup.Pick("short lease", 25, 400),
+            ShortLeaseMs = _cluster.Setup.Pick("short lease", 100, 600),
             IdleTableMs = 50,
         },
     };

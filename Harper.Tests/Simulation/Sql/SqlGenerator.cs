@@ -24,6 +24,7 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
     private readonly int[] _childCounts = cluster.Setup.Pick<int[]>("SQL children", [1, 1, 3, 6], [1, 6, 6]);
     private readonly int _busyLists = cluster.Setup.Vary("SQL lists", KeysInUse, 2, 3);
     private readonly int[] _favouriteWrites = cluster.Setup.RandomFor("SQL writes").GetItems<int>([.. Enumerable.Range(0, WriteChoices)], 4);
+    private readonly bool _polls = cluster.Setup.Has(Feature.LocalQuorum) && cluster.Setup.Pick("SQL polling", false, true);
     private int _appends, _stamps;
 
     public string Schema => $"""
@@ -48,6 +49,7 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
 
     public SqlTransaction Transaction()
     {
+        if (_polls && OneIn(2)) return Poll();
         var mode = OneIn(_usualModeOdds) ? _usualMode : Any(Enum.GetValues<SqlMode>());
 
         // A leased table is invalid while it is written, so it is written less often.
@@ -97,6 +99,9 @@ internal sealed class SqlGenerator(SimulatedCluster cluster)
         var key = Any(keys);
         return new SqlTransaction(SqlMode.Autocommit, [Append([key], $"id = {key}")]);
     }
+
+    /// <summary>Reads so often that a follower takes short read leases.</summary>
+    private SqlTransaction Poll() => new(SqlMode.ReadCommitted, [.. Enumerable.Repeat(ReadLists(), 12)]) { IsReadOnly = true };
 
     private bool OneIn(int odds) => Chance.Next(odds) == 0;
 
