@@ -786,6 +786,9 @@ public sealed class RegressionSeedSpecs
         + "DiskRollback,Swarm")]
     [InlineData("353240124:Eventual,FullySharded,ShardByValue,HotCounter,DeferredSync,SmallThresholds,Trim,Purge,Partitions,Stalls,Crashes,ReadErrors,"
         + "Corruption,DiskRollback,CounterRuns,Swarm")]
+    // A geo-pinned record without its deciding attribute left with its last node, and came back from a rolled-back one.
+    [InlineData("544202286:FullySharded,ShardByValue,GeoPinned,HotCounter,Snapshots,Trim,Purge,Join,Drain,Restore,Partitions,Crashes,Swarm")]
+    [InlineData("658382215:FullySharded,ShardByValue,GeoPinned,Snapshots,SmallThresholds,Purge,Join,Partitions,Stalls,DiskRollback,Swarm,UniqueAttribute")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

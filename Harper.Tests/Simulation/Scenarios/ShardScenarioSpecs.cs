@@ -39,6 +39,26 @@ public sealed class ShardScenarioSpecs
     });
 
     [Fact]
+    public void A_geo_pinned_record_without_a_place_should_outlast_the_nodes_that_have_it() => Run(Feature.None, _ =>
+    {
+        var key = KeyCodec.FromNumber(0);
+        Write(Nodes[0], ClientWrite.Of(0, WriteMode.Patch, ("y", 4)));
+        Recovery.Run(_cluster);
+        var everyNode = string.Join(',', Nodes.Select(node => $"\"{node.Self}\""));
+        ChangeRule($$"""{"strict":true,"nodes":[{{everyNode}}],"copies":2,"by":"x"}""");
+        foreach (var node in Nodes.FindAll(HasRecord))
+        {
+            node.IsDraining = true;
+            Recovery.Run(_cluster);
+            Assert.DoesNotContain(node, Nodes);
+        }
+
+        Assert.Equal(2, Nodes.Count(HasRecord));
+
+        bool HasRecord(SimulatedNode node) => RowText.Of(RowText.Stored(node, FullyShardedWorkload.Table, key)) == "y=4";
+    });
+
+    [Fact]
     public void A_node_that_missed_the_end_of_full_sharding_should_revive_no_row_and_raise_no_alarm() => Run(Feature.Purge, _ =>
     {
         var (lost, others, keys) = (Nodes[^1], Nodes[..^1], Enumerable.Range(0, FullyShardedWorkload.FirstPermanent));

@@ -31,8 +31,7 @@ internal static class StrandedRows
 
     /// <summary>Whether the member is inside every strict place in which this node is.</summary>
     public static bool MayTake(DatabaseCatalog catalog, MembershipSettings own, NodeRecord member) => catalog.Tables.Values
-        .SelectMany(table => table.Residency?.Rule.Placements ?? [])
-        .All(placement => !placement.Admits(own.Self, own.Shard) || placement.Admits(member.Name, member.Shard));
+        .All(table => table.Residency is not { Rule: var rule } || Border.SharesPlaces(rule, (member.Name, member.Shard), (own.Self, own.Shard)));
 
     /// <summary>The spread tables that are not routed. Of those only this node's own writes are handed in.</summary>
     public static IEnumerable<string> LeftOut(DatabaseCatalog catalog) =>

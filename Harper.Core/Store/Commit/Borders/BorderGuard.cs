@@ -64,9 +64,11 @@ internal static class BorderGuard
     {
         // These requests only take something away from what is stored already.
         if (request is CommitRequest.Evict or CommitRequest.Settle or CommitRequest.ReleaseValues or CommitRequest.Schema or CommitRequest.SweepPassing) return;
-        var (state, isStreamed) = (group.State, request is CommitRequest.Remote);
+
+        // The sender answers for a row without a place.
+        var (state, isSent) = (group.State, request is CommitRequest.Remote or CommitRequest.TakeRows { From: not null });
         group.UndoRows((row, before) => row.Table.Definition is { IsStrict: true, Residency.Rule: var rule } && row.Current is { } now
-            && !Border.MayStore(rule, state.Self, state.Settings.Shard, row.Key, now, before is not null || isStreamed || row.Transaction != 0));
+            && !Border.MayStore(rule, state.Self, state.Settings.Shard, row.Key, now, before is not null || isSent || row.Transaction != 0));
     }
 
     private static CommitResult.Rejected Outside(CommitGroup group, TableDefinition table) =>

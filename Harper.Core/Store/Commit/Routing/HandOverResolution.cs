@@ -36,7 +36,8 @@ internal static class HandOverResolution
 
             var before = row.Current;
             var united = RowUnion.Of(before is null ? null : CounterSums.ToUnite(before, table.Definition), given, table.Expiry);
-            done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null);
+            var isSuccessor = request.From is { } sender && RowPlace.NeedsSuccessor(request.Under, sender, key, united);
+            done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null || isSuccessor);
             if (!done[i] && before is { IsPassing: true } && united.Latest == before.Latest && !request.Under.IsStrict)
             {
                 // A passing row takes the sums of its counters, and stays a passing row.

@@ -37,6 +37,10 @@ internal static class Border
     public static bool IsInAnyPlace(ResidencyRule rule, NodeName node, int? shard) =>
         !rule.IsStrict || rule.Placements.Any(placement => placement.Admits(node, shard));
 
+    /// <summary>Whether a node is in every place of another one, so that it may store whatever that may.</summary>
+    public static bool SharesPlaces(ResidencyRule rule, (NodeName Name, int? Shard) node, (NodeName Name, int? Shard) other) =>
+        rule.Placements.All(placement => !placement.Admits(other.Name, other.Shard) || placement.Admits(node.Name, node.Shard));
+
     /// <summary>Whether the streams of this node follow the rule of a strict table.</summary>
     public static bool IsLaidOut(TableDefinition table) => table.Routing is { Filters: true } routing && routing.Layout.Rule.Json == table.Residency!.Rule.Json;
 

@@ -46,7 +46,7 @@ internal sealed class DeletedRows(TableRouting routing, List<RoutedHeader> witne
 
     /// <summary>Whether the witnesses include a replica under each layout that one of them relies on. These can be different nodes.</summary>
     public bool WouldKnow(RecordKey key, Row row) => witnesses.Exists(witness =>
-        !witness.Relied.IsEmpty && witness.Relied.All(layout => witnesses.Exists(other => IsReplica(other, layout, key, row))));
+        !witness.Relied.IsEmpty && witness.Relied.All(layout => witnesses.Exists(other => MayBeReplica(other, layout, key, row))));
 
     public bool IsPartlySettled(Row row) => row.Stamps.Any(stamp => stamp.Version <= purgedTo);
 
@@ -91,6 +91,10 @@ internal sealed class DeletedRows(TableRouting routing, List<RoutedHeader> witne
 
     private static bool IsReplica(RoutedHeader header, Layout layout, RecordKey key, Row row) =>
         layout.Has(header.Node, header.Life) && layout.Holds(header.Node, key, row);
+
+    /// <summary>Any node may have had a record without a place, and then have purged its tombstone.</summary>
+    private bool MayBeReplica(RoutedHeader header, Layout layout, RecordKey key, Row row) =>
+        RowPlace.HasNone(layout, key, row) ? IsPartlySettled(row) : IsReplica(header, layout, key, row);
 
     /// <summary>Whether a node has been a replica of the key since before this node's files were written.</summary>
     private bool HasWitness(RecordKey key, Row row) => witnesses.Exists(witness =>

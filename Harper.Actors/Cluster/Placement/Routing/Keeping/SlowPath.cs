@@ -94,7 +94,10 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
     private static long BytesOf(Row? row) => row is null ? 0 : row.Value.Values.Length + (32L * (row.Adds.Length + row.Patched.Length));
 
     private bool LacksNodes(Item item) =>
-        item is { Holders.IsEmpty: true, United: { HasValues: true, IsGoneHere: false } united } && !RowPlace.HasNone(Layout, item.Key, united);
+        item is { Holders.IsEmpty: true, United: { HasValues: true, IsGoneHere: false } united }
+        && (!RowPlace.HasNone(Layout, item.Key, united) || NeedsSuccessor(item));
+
+    private bool NeedsSuccessor(Item item) => item.Own is { HasValues: true } && RowPlace.NeedsSuccessor(Layout, Self, item.Key, item.United!);
 
     private (List<Item> Items, ExpiryRule Expiry) Read(List<RecordKey> keys, ref int next)
     {
@@ -163,6 +166,7 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
         {
             if (item.United is not { IsGoneHere: false } united) continue;
             item.Holders = RowPlace.Of(Layout, item.Key, united, item.Own is null ? item.Prints.Keys : item.Prints.Keys.Append(Self));
+            if (NeedsSuccessor(item)) item.Holders = RowPlace.WithSuccessor(Layout, item.Key, item.Holders, (Self, routed.Table.Database.Engine.Shard));
             var (print, whole) = (RowUnion.Fingerprint(united), RowUnion.WholeFingerprint(united));
 
             // A holder may have failed over another row, after it had answered about this one.
