@@ -789,6 +789,9 @@ public sealed class RegressionSeedSpecs
     // A geo-pinned record without its deciding attribute left with its last node, and came back from a rolled-back one.
     [InlineData("544202286:FullySharded,ShardByValue,GeoPinned,HotCounter,Snapshots,Trim,Purge,Join,Drain,Restore,Partitions,Crashes,Swarm")]
     [InlineData("658382215:FullySharded,ShardByValue,GeoPinned,Snapshots,SmallThresholds,Purge,Join,Partitions,Stalls,DiskRollback,Swarm,UniqueAttribute")]
+    // Such a record got no new copies, and was lost with its last one.
+    [InlineData("1019566398:FullySharded,ShardByValue,GeoPinned,HotCounter,OldRelease,SmallThresholds,Purge,Partitions,FullDisk,Corruption,Swarm")]
+    [InlineData("1019474620:Ddl,FullySharded,ShardByValue,GeoPinned,Trim,Purge,Partitions,Stalls,Crashes,ReadErrors,DiskRollback,Swarm")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

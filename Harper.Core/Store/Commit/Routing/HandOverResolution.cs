@@ -36,8 +36,10 @@ internal static class HandOverResolution
 
             var before = row.Current;
             var united = RowUnion.Of(before is null ? null : CounterSums.ToUnite(before, table.Definition), given, table.Expiry);
-            var isSuccessor = request.From is { } sender && RowPlace.NeedsSuccessor(request.Under, sender, key, united);
-            done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null || isSuccessor);
+
+            // The sender chooses the replicas of a record without a place.
+            var isChosen = request.From is not null && united.HasValues;
+            done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null || isChosen);
             if (!done[i] && before is { IsPassing: true } && united.Latest == before.Latest && !request.Under.IsStrict)
             {
                 // A passing row takes the sums of its counters, and stays a passing row.

@@ -143,6 +143,9 @@ internal sealed class Layout : IEquatable<Layout>
         return IndexOf(node) is >= 0 and var index && indexes[..HoldersOf(key, row, indexes)].Contains(index);
     }
 
+    /// <summary>The most copies that a place of this node has, and at least one.</summary>
+    public int CopiesIn(NodeName node, int? shard) => Rule.Placements.Where(placement => placement.Admits(node, shard)).Select(CopiesOf).Append(1).Max();
+
     /// <summary>Whether every record that there could be has a holder among these nodes.</summary>
     public bool IsCoveredBy(Func<LayoutNode, bool> isThere)
     {

@@ -14,17 +14,17 @@ internal static class RowPlace
     public static ImmutableArray<NodeName> Of(Layout layout, RecordKey key, Row row, IEnumerable<NodeName> having) =>
         HasNone(layout, key, row) ? [.. having.Where(node => MayStay(layout, node))] : layout.HoldersOf(key, row);
 
-    /// <summary>Whether a node must give a record without a place to another one, because it has left the layout.</summary>
-    public static bool NeedsSuccessor(Layout layout, NodeName node, RecordKey key, Row row) =>
-        row.HasValues && layout.IndexOf(node) < 0 && HasNone(layout, key, row);
-
-    /// <summary>Adds a node from the same places as the one that leaves, if there is one, so that the record crosses no border.</summary>
-    public static ImmutableArray<NodeName> WithSuccessor(Layout layout, RecordKey key, ImmutableArray<NodeName> holders, (NodeName, int?) leaving)
+    /// <summary>
+    /// Adds nodes until a record without a place has enough copies. They are in all places of the node that gives it, so it crosses no border.
+    /// </summary>
+    public static ImmutableArray<NodeName> WithCopies(Layout layout, RecordKey key, ImmutableArray<NodeName> holders, (NodeName Name, int? Shard) giver)
     {
+        var wanted = layout.CopiesIn(giver.Name, giver.Shard);
         foreach (var node in layout.HoldersOf(key).Except(holders))
         {
+            if (holders.Length >= wanted) break;
             var shard = layout.Nodes[layout.IndexOf(node)].Shard;
-            if (MayStay(layout, node) && Border.SharesPlaces(layout.Rule, (node, shard), leaving)) return holders.Add(node);
+            if (MayStay(layout, node) && Border.SharesPlaces(layout.Rule, (node, shard), giver)) holders = holders.Add(node);
         }
 
         return holders;

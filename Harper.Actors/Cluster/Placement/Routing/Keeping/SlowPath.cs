@@ -95,9 +95,11 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
 
     private bool LacksNodes(Item item) =>
         item is { Holders.IsEmpty: true, United: { HasValues: true, IsGoneHere: false } united }
-        && (!RowPlace.HasNone(Layout, item.Key, united) || NeedsSuccessor(item));
+        && (!RowPlace.HasNone(Layout, item.Key, united) || (HasNoPlace(item) && Layout.IndexOf(Self) < 0));
 
-    private bool NeedsSuccessor(Item item) => item.Own is { HasValues: true } && RowPlace.NeedsSuccessor(Layout, Self, item.Key, item.United!);
+    /// <summary>While a node is away, it may have the rest of the record, and with that its place.</summary>
+    private bool HasNoPlace(Item item) =>
+        item is { Own.HasValues: true, United.HasValues: true } && RowPlace.HasNone(Layout, item.Key, item.United) && AreAllPresent;
 
     private (List<Item> Items, ExpiryRule Expiry) Read(List<RecordKey> keys, ref int next)
     {
@@ -166,7 +168,7 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
         {
             if (item.United is not { IsGoneHere: false } united) continue;
             item.Holders = RowPlace.Of(Layout, item.Key, united, item.Own is null ? item.Prints.Keys : item.Prints.Keys.Append(Self));
-            if (NeedsSuccessor(item)) item.Holders = RowPlace.WithSuccessor(Layout, item.Key, item.Holders, (Self, routed.Table.Database.Engine.Shard));
+            if (HasNoPlace(item)) item.Holders = RowPlace.WithCopies(Layout, item.Key, item.Holders, (Self, routed.Table.Database.Engine.Shard));
             var (print, whole) = (RowUnion.Fingerprint(united), RowUnion.WholeFingerprint(united));
 
             // A holder may have failed over another row, after it had answered about this one.
@@ -184,14 +186,18 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
         {
             for (var i = 0; i < some.Count; i++)
             {
-                if (done[i] == Handling.Refused) some[i].IsOpen = true;
-                else some[i].Vouched++;
+                if (done[i] != Handling.Refused) some[i].Vouched++;
+                else if (!IsOptional(node, some[i])) some[i].IsOpen = true;
                 some[i].HasMoved |= done[i] == Handling.Arrived;
             }
 
             if (node != Self) Handed += done.Count(each => each != Handling.Refused);
         }
     }
+
+    /// <summary>An earlier release refuses a new copy of a record without a place. That must not block rebalancing while this node keeps it.</summary>
+    private bool IsOptional(NodeName node, Item item) =>
+        HasNoPlace(item) && item.Holders.Contains(Self) && !item.Prints.ContainsKey(node) && node != Self && !_silent.ContainsKey(node);
 
     private async Task DropAsync(List<Item> items, double readAt)
     {
