@@ -13,12 +13,6 @@ internal static class PgbenchCommand
 
     private const int TpccWarmUp = 10;
 
-    /// <summary>
-    /// The minimum per node. The JIT instruments a method after 400 calls, and optimizes it after 400 more. Each of TPC-C's two main
-    /// transactions is under half of the mix.
-    /// </summary>
-    private const int WarmUpTransactions = 2000;
-
     /// <summary>Each turn reconnects, and a TPC-C client prepares over a hundred statements, so its turns are longer.</summary>
     private const int TpccTurnFactor = 2;
 
@@ -46,10 +40,20 @@ internal static class PgbenchCommand
         DefaultValueFactory = _ => Pgbench.DefaultSteps,
     };
 
+    /// <summary>
+    /// The JIT instruments a method after 400 calls, and optimizes it after 400 more. The default is enough for TPC-C's two main transactions.
+    /// The three rare ones keep the JIT busy for about three times as long.
+    /// </summary>
+    private static readonly Option<int> WarmUp = new("--warm-up")
+    {
+        Description = "The fewest transactions per node before a workload is measured",
+        DefaultValueFactory = _ => 2000,
+    };
+
     public static Command Create() =>
         new("pgbench", "pgbench with 12 clients on one node and on three, against PostgreSQL alone and with two standbys")
         {
-            Nodes, Scale, Warehouses, Seconds, InitSteps, Baseline, PreparedOnly, WritesOnly, FirstMinute,
+            Nodes, Scale, Warehouses, Seconds, WarmUp, InitSteps, Baseline, PreparedOnly, WritesOnly, FirstMinute,
         };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
@@ -124,7 +128,8 @@ internal static class PgbenchCommand
             foreach (var bank in banks.OfType<HarperBank>())
             {
                 var transactions = measure(bank, warmUpSeconds).PerSecond * warmUpSeconds;
-                while (transactions < WarmUpTransactions * nodes * settings.Trial) transactions += measure(bank, seconds).PerSecond * seconds;
+                var wanted = parse.GetValue(WarmUp) * nodes * settings.Trial;
+                while (transactions < wanted) transactions += measure(bank, seconds).PerSecond * seconds;
             }
 
             measure(banks[1], 1);
