@@ -792,6 +792,8 @@ public sealed class RegressionSeedSpecs
     // Such a record got no new copies, and was lost with its last one.
     [InlineData("1019566398:FullySharded,ShardByValue,GeoPinned,HotCounter,OldRelease,SmallThresholds,Purge,Partitions,FullDisk,Corruption,Swarm")]
     [InlineData("1019474620:Ddl,FullySharded,ShardByValue,GeoPinned,Trim,Purge,Partitions,Stalls,Crashes,ReadErrors,DiskRollback,Swarm")]
+    // A leaf moved a row to replicas that ignored its settled part, and had the earlier replicas drop it.
+    [InlineData("1032188842:Ddl,LargeTransactions,FullySharded,ShardByValue,Leaves,Purge,LocalQuorum,RaftLogs,Swarm")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

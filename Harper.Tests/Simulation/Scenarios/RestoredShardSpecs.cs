@@ -82,10 +82,33 @@ public sealed class RestoredShardSpecs
         Assert.Empty(StoredRows());
     });
 
-    private void Run(Feature features, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>
+    [Fact]
+    public void Rows_that_a_leaf_moves_should_keep_their_settled_values() => Run(Feature.Leaves, """{"copies":1,"by":"x"}""", () =>
+    {
+        var leaf = Nodes.Find(node => node.Role == NodeRole.Leaf)!;
+        WriteAll(Nodes[0], WriteMode.Put, ("x", 0), ("y", 1));
+        Purge();
+        foreach (var x in Enumerable.Range(1, 5))
+        {
+            _cluster.Get<FullyShardedWorkload>().WriteNow(leaf, [.. Keys.Select(key => ClientWrite.Of(key, WriteMode.Patch, ("x", x)))]);
+
+            // Only the leaf rebalances, so it hands the rows over before their replicas do.
+            for (var step = 0; step < 10; step++)
+            {
+                _cluster.Deliver();
+                Replicas.HolderOf(leaf)!.Work(job: 0);
+            }
+
+            Assert.Equal([$"x={x} y=1"], StoredRows());
+        }
+    });
+
+    private void Run(Feature features, Action script) => Run(features, """{"copies":2}""", script);
+
+    private void Run(Feature features, string sharding, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>
     {
         _cluster = cluster;
-        var rule = ResidencyRule.Parse("""{"copies":2}""").Json;
+        var rule = ResidencyRule.Parse(sharding).Json;
         Nodes[0].Commit(FullyShardedWorkload.Sharding(rule));
         cluster.Until("the rule has arrived", () => cluster.Cores.TrueForAll(node => Replicas.TableOn(node).Routing?.Layout.Rule.Json == rule));
         Recovery.Run(cluster);
@@ -117,13 +140,17 @@ public sealed class RestoredShardSpecs
     private void DeleteAndPurge()
     {
         WriteAll(Nodes[0], WriteMode.Delete);
+        Purge();
+        Assert.All(Nodes, node => Assert.DoesNotContain(Keys, key => RowText.Stored(node, FullyShardedWorkload.Table, KeyCodec.FromNumber(key)) is not null));
+    }
+
+    private void Purge()
+    {
         for (var round = 0; round < 4; round++)
         {
             _cluster.Pass(100 * SimulatedCluster.Second);
             Nodes.ForEach(node => OperatorSteps.Purge(_cluster, node));
         }
-
-        Assert.All(Nodes, node => Assert.DoesNotContain(Keys, key => RowText.Stored(node, FullyShardedWorkload.Table, KeyCodec.FromNumber(key)) is not null));
     }
 
     private void WriteAll(SimulatedNode node, WriteMode mode, params (string Name, int Value)[] values)

@@ -88,8 +88,7 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
     /// An attached node gets no deletes, so the rows in its backup may be outdated. The first replica that received a change of it is responsible for that
     /// change, so ignoring a settled one loses nothing (rule 47).
     /// </summary>
-    private static bool IsAttached(TableDefinition table, NodeName node) =>
-        table.Routing is { IsRouted: true, Relied: [_, ..] relied } routing && !routing.Layout.Names(node) && !relied.Any(layout => layout.Names(node));
+    private static bool IsAttached(TableDefinition table, NodeName node) => table.Routing?.IsAttached(node) == true;
 
     private static bool HasChangeBefore(Row? row, Stamp stamp) => row is not null && row.Stamps.Any(each => each != default && each < stamp);
 }

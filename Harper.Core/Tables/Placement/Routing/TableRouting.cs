@@ -47,6 +47,9 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
     /// <summary>Some node may have a record under the text of a number, which that number must find if the key gets a number's type.</summary>
     public bool HadTextKeys { get; init; }
 
+    /// <summary>Whether a node is a replica under none of the layouts, as a leaf or an edge.</summary>
+    public bool IsAttached(NodeName node) => IsRouted && !Relied.IsEmpty && !Layout.Names(node) && !Relied.Any(layout => layout.Names(node));
+
     /// <summary>The lesser of two numbers of wished copies, of which 0 means none.</summary>
     public static int Fewest(int one, int other) => one == 0 || other == 0 ? one + other : Math.Min(one, other);
 

@@ -24,6 +24,9 @@ internal static class KeeperAnswers
             HandOver.Take or HandOver.TakeWithRun => HandOver.Write(
                 await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), question.Asker, cancellation).ConfigureAwait(false)),
             HandOver.Drop when IsUnreachable(routed, routing.Layout, question.Asker) => throw new OperationError(503, "it cannot reach this node"),
+
+            // The new replicas ignore the settled part of what an attached node hands over, so this node must hand that over itself (rule 47).
+            HandOver.Drop when routing.IsAttached(question.Asker) => HandOver.Write(Array.ConvertAll(keys, _ => Handling.Done)),
             HandOver.Drop => HandOver.Write(
                 await DropAsync(routed, routing, [.. keys.Zip(HolderAnswer.ReadFingerprints(details, keys.Length))], null).ConfigureAwait(false)),
             HandOver.Placed => HandOver.WriteVersions(routed.Table.Database.Engine.Positions.Head, routed.Keeper.PlacedOn(question.Asker, routing)),
