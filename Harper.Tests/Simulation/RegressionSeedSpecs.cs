@@ -794,6 +794,11 @@ public sealed class RegressionSeedSpecs
     [InlineData("1019474620:Ddl,FullySharded,ShardByValue,GeoPinned,Trim,Purge,Partitions,Stalls,Crashes,ReadErrors,DiskRollback,Swarm")]
     // A leaf moved a row to replicas that ignored its settled part, and had the earlier replicas drop it.
     [InlineData("1032188842:Ddl,LargeTransactions,FullySharded,ShardByValue,Leaves,Purge,LocalQuorum,RaftLogs,Swarm")]
+    // A commit with an unknown outcome lost its lock on a unique value.
+    [InlineData("110347704:Eventual,Ddl,FullySharded,ShardByValue,Edges,SmallThresholds,Trim,Purge,Resync,Partitions,DiskRollback,NodeLoss,CounterRuns,"
+        + "Orders,Sql,Publications")]
+    // An edge lacks a record that a restored node has kept with an alarm.
+    [InlineData("110309786:FullySharded,ShardByValue,Edges,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Crashes,FullDisk,DiskRollback,NodeLoss,Swarm")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

@@ -100,7 +100,7 @@ internal sealed class FullyShardedWorkload : Workload
                 _ => node.Role == NodeRole.Receiver,
             };
             if (RowText.Of(own) == (isWanted ? text : "") && own is not { IsPassing: true }) continue;
-            if (node.Role == NodeRole.Edge && KeepsLostWrite(node, key, own)) continue;
+            if (node.Role == NodeRole.Edge && (KeepsLostWrite(node, key, own) || Nodes.Exists(each => IsInAlarm(each.Engine, key)))) continue;
             return $"A sharded row is wrong on a {node.Role} node\n{node} has ({RowText.Of(own)}), and {replica} ({text}): {_ledger.StoryOf(key)}";
         }
 
@@ -112,12 +112,14 @@ internal sealed class FullyShardedWorkload : Workload
     {
         foreach (var engine in Nodes.Select(node => (IDatabaseEngine)node.Engine))
         {
-            // For a geo-pinned table the alarm names no key.
-            if (engine.Doubted(engine.Catalog.Find(Table)!, Doubt.Restored, int.MaxValue).Exists(doubted => doubted.Length == 0 || doubted == key))
-                _ledger.DoubtUpToLastReplacement(key);
+            if (IsInAlarm(engine, key)) _ledger.DoubtUpToLastReplacement(key);
             if (engine.Counts.QuarantinedTransactions > 0) _ledger.Doubt(key, (write, isReplicated) => !isReplicated && write.Mode != WriteMode.Delete);
         }
     }
+
+    /// <summary>Whether a restored node has kept a record that may have been deleted. For a geo-pinned table the alarm names no key.</summary>
+    private static bool IsInAlarm(IDatabaseEngine engine, RecordKey key) =>
+        engine.Doubted(engine.Catalog.Find(Table)!, Doubt.Restored, int.MaxValue).Exists(doubted => doubted.Length == 0 || doubted == key);
 
     /// <summary>A hub can have passed on the last writes of a lost node, which no replica has received.</summary>
     private bool KeepsLostWrite(SimulatedNode edge, RecordKey key, Row? row) =>

@@ -79,6 +79,7 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
     {
         lock (_gate)
         {
+            foreach (var writes in _admitted) writes.CopySessionLocks();
             _sessions.Sweep(_sweptAt);
             _sweptAt = NowMs;
         }
@@ -154,7 +155,7 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
         lock (_gate)
         {
             var now = NowMs;
-            if (_sessions.Ask(request, now, out var session) is { } refusal)
+            if (AskSessions(request, now, out var session) is { } refusal)
             {
                 if (refusal != LockRefusal.Waiting || !mayWait) return LockGrant.Refused(refusal);
                 var served = new Wakeup(Resume);
@@ -173,13 +174,21 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
         }
     }
 
+    /// <summary>A session that has given up on its commit releases its locks, but that commit may still take effect.</summary>
+    private LockRefusal? AskSessions(LockRequest request, long now, out LockSession session)
+    {
+        foreach (var writes in _admitted)
+            if (writes.SessionId == request.Session) writes.CopySessionLocks();
+        return _sessions.Ask(request, now, out session);
+    }
+
     /// <summary>A session waits for locks by requests of its own, which its client can cancel.</summary>
     private void AdmitOfSession(Admitted writes, LockRequest request)
     {
         lock (_gate)
         {
             LockSession? session = null;
-            if (request.HoldsAny && _sessions.Ask(request, NowMs, out session) is { } refusal) throw refusal.ToError();
+            if (request.HoldsAny && AskSessions(request, NowMs, out session) is { } refusal) throw refusal.ToError();
             writes.Session = session;
             if ((!request.HoldsAny && NowMs < _sessions.GrantsAtMs) || !TryAdmit(writes)) throw LockRefusal.Busy.ToError();
         }
@@ -239,10 +248,13 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
         private Action? _onEnded;
         private List<WantedLock>? _ofWrites;
         private Dictionary<LockName, int>? _exclusions;
+        private bool _hasSessionLocks;
 
         public LinkedListNode<Admitted> Place => field ??= new(this);
 
         public LockSession? Session { get; set; }
+
+        public Guid? SessionId => proposal.Request.Locks?.Session;
 
         public bool IsBlocked { get; private set; }
 
@@ -276,6 +288,14 @@ internal sealed class LeaderLocks(LockSessions sessions, TimeProvider time, Canc
                 Session.HeardAtMs = leader.NowMs;
                 if (isWritten && proposal.Request.Locks is { Step: LockStep.Commit } commit) leader._sessions.EndTransaction(Session, commit);
             }
+        }
+
+        /// <summary>Whoever is granted one of these locks from now on waits until the writes are decided.</summary>
+        public void CopySessionLocks()
+        {
+            if (_hasSessionLocks || Session is null) return;
+            ofConstraints.AddRange(Session.Batches.SelectMany(batch => batch));
+            (_hasSessionLocks, _exclusions) = (true, null);
         }
 
         public Admitted NextAttempt() => new(leader, proposal, ofConstraints);
