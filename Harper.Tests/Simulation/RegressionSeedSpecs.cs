@@ -799,6 +799,15 @@ public sealed class RegressionSeedSpecs
         + "Orders,Sql,Publications")]
     // An edge lacks a record that a restored node has kept with an alarm.
     [InlineData("110309786:FullySharded,ShardByValue,Edges,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Crashes,FullDisk,DiskRollback,NodeLoss,Swarm")]
+    // An edge kept changes to a sharded row that the replicas had lost, or had deleted and purged.
+    [InlineData("771325480:Eventual,Ddl,FullySharded,ShardByValue,Leaves,Edges,DeferredSync,Purge,Join,Partitions,Crashes,DiskRollback")]
+    [InlineData("771661561:Expiry,FullySharded,Edges,DeferredSync,Trim,Purge,Join,Restore,Stalls,Crashes,DiskRollback,Swarm")]
+    [InlineData("771189060:FullySharded,ShardByValue,HotCounter,GuardedShards,Edges,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Join,Partitions,"
+        + "Crashes,FullDisk,ReadErrors,DiskRollback,CounterRuns,Swarm")]
+    // A leaf handed a row to one replica and was restored, so the other replica never got it.
+    [InlineData("187788938:FullySharded,ShardByValue,Leaves,Snapshots,Trim,Purge,Verify,Restore,Partitions,Crashes,Swarm")]
+    // A repaired replica and a node whose write had moved a row waited for each other.
+    [InlineData("247588793:FullySharded,ShardByValue,HotCounter,Edges,Snapshots,Trim,Purge,Drain,Restore,FilterChanges,Crashes,Corruption,Swarm")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

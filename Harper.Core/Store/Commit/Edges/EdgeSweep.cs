@@ -24,7 +24,9 @@ internal static class EdgeSweep
         var listed = request.Changes.Select(each => each.Copied.Change.Key).ToHashSet();
         var isAhead = range is { UpTo: null, Ends: false };
         RemoveTombstonesOfLostWrites(group, table, request, sweep);
-        var removed = RemoveDeletedValues(group, table, request, sweep);
+        var removed = Routing.SpreadFilter.Applies(table.Definition)
+            ? StaleEdgeRows.RemoveLostChanges(group, table, request, sweep)
+            : RemoveDeletedValues(group, table, request, sweep);
         if (DefersLostWrites(group, sweep)) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
         foreach (var key in KeysOf(group, table, range, isAhead ? AheadAtOnce : int.MaxValue).Where(key => !listed.Contains(key)).ToList())
         {
@@ -143,7 +145,6 @@ internal static class EdgeSweep
         var firstOfRows = request.Changes.Where(each => !each.Leaves).Select(each => each.Copied).DistinctBy(copied => copied.Change.Key);
         foreach (var (first, oldest) in firstOfRows.Where(copied => copied.Change.Kind == ChangeKind.Patch))
         {
-            if (EdgeResolution.IsOfSpreadTable(group, first)) break;
             if (group.Find(table, first.Key) is not { Current: { Alive: true } current } row) continue;
             if (current.Base.Origin == self || !WasDeleted(current.Base) || HasWriteBelowLostOnes(group, request, current, receipt: 0)) continue;
             RepairedRows.QuarantineIfLostByHub(group, request, sweep, row, WasDeleted);

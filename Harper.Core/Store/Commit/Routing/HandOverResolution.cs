@@ -9,7 +9,7 @@ using Harper.Core.Transactions;
 
 namespace Harper.Core.Commit;
 
-/// <summary>Takes and drops whole rows of routed tables, and notes what their keepers must look at. None of this is logged, since no change is new.</summary>
+/// <summary>Takes and drops whole rows of routed tables, and notes what their keepers must look at. No change is new, so none is logged.</summary>
 internal static class HandOverResolution
 {
     /// <summary>With more adds of its own, a node sums them. With more adds in all, it fetches the sums of the others.</summary>
@@ -40,7 +40,12 @@ internal static class HandOverResolution
             // The sender chooses the replicas of a record without a place.
             var isChosen = request.From is not null && united.HasValues;
             done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null || isChosen);
-            if (!done[i] && before is { IsPassing: true } && united.Latest == before.Latest && !request.Under.IsStrict)
+            if (!done[i] && before is { IsPassing: true } && request.Under.IsScattered && request.Under.Holds(group.State.Self, key, given))
+            {
+                // A write of this node has moved the row away. The sender would offer its older row forever unless it can see that write.
+                group.Replace(row, before with { IsPassing = false });
+            }
+            else if (!done[i] && before is { IsPassing: true } && united.Latest == before.Latest && !request.Under.IsStrict)
             {
                 // A passing row takes the sums of its counters, and stays a passing row.
                 group.Replace(row, united);
@@ -54,6 +59,7 @@ internal static class HandOverResolution
             group.Replace(row, united);
             group.State.ConflictWatch.OnLent(table.Id, given);
             group.Head = Math.Max(group.Head, united.Latest.Version);
+            if (request.From is { } sender && table.Definition.Routing.IsAttached(sender)) LogHandedOver(group, table, key, given.LastWriteOf(sender));
             changed++;
             if (request.Under.IsScattered && united.HasValues
                 && (before is null or { IsPassing: true } || before.Base != united.Base || !request.Under.Holds(group.State.Self, key, before))) arrived.Add(i);
@@ -143,6 +149,14 @@ internal static class HandOverResolution
         DynamicAttributes.Add(group, table, new Change(table.Name, key, ChangeKind.Put, row.Value), ref added, IsDropped);
 
         bool IsDropped(string name) => table.Stored.FindDropped(name) is { } dropped && new AttributeStamps(row, 1).Of(name).Version <= dropped.Life.At;
+    }
+
+    /// <summary>An attached node may be lost before its change reaches any log. This entry has the keeper give the row to the other replicas.</summary>
+    private static void LogHandedOver(CommitGroup group, TableState table, RecordKey key, Stamp written)
+    {
+        if (written == default || written.Version <= group.Positions.Through.GetValueOrDefault(written.Origin)) return;
+        var named = new Change(table.Name, key, ChangeKind.Patch, Values.EncodedRecord.Empty);
+        group.Log(written, RemoteResolution.Unordered, null, [TransactionChanges.Stub(named)]);
     }
 
     private static CommitResult.Kept Kept(bool[] done, int changed) => new([.. done], changed);

@@ -1,0 +1,41 @@
+using Harper.Core.Commit;
+using Harper.Core.Records;
+using Harper.Core.Routing;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Edges;
+
+/// <summary>
+/// Removes from an edge's sharded rows the changes that the replicas no longer have: those before a purged delete, and those that a rollback
+/// has lost. A merge with the copied row would keep them forever (rule 53).
+/// </summary>
+internal static class StaleEdgeRows
+{
+    /// <summary>Comes before the copied rows are merged, which brings back all that is still valid. Returns the number of changed rows.</summary>
+    public static long RemoveLostChanges(CommitGroup group, TableState table, CommitRequest.FilteredRows request, RowSweep sweep)
+    {
+        var changed = 0L;
+        var copiedRows = request.Changes.Where(each => !each.Leaves && !CounterWatermarks.IsWatermark(each.Copied))
+            .GroupBy(each => each.Copied.Change.Key, each => each.Copied);
+        foreach (var copied in copiedRows)
+        {
+            if (group.Find(table, copied.Key) is not { Current: { IsGoneHere: false } current } row) continue;
+
+            // A sum cannot be split into changes, and a row with blobs comes in several parts.
+            if (current.Adds.Any(add => add.IsSum && !IsCovered(add.Stamp)) || Values.BlobValue.Files(current.Value) is not null) continue;
+            var ofReplicas = SummedRows.RowOf([.. copied], table.Expiry) ?? EdgeResolution.Merged(table, null, [.. copied]);
+            var changes = RowChanges.Of(table.Name, row.Key, current).ToLookup(each => IsCovered(each.Stamp));
+            if (!changes[true].Any(each => IsMissing(ofReplicas, each))) continue;
+            group.Replace(row, EdgeResolution.Merged(table, null, [.. changes[false]]));
+            group.State.NoteUnlogged(table.Name);
+            changed++;
+        }
+
+        return changed;
+
+        bool IsCovered(Stamp stamp) =>
+            stamp.Origin != group.State.Self && stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin) && !sweep.MayBeLostByHub(stamp);
+
+        bool IsMissing(Row ofReplicas, CopiedChange own) => RowMerge.Apply(ofReplicas, own.Change, own.Stamp, table.Expiry, keepsAdds: true).Changed;
+    }
+}
