@@ -808,7 +808,7 @@ public sealed class RegressionSeedSpecs
     [InlineData("187788938:FullySharded,ShardByValue,Leaves,Snapshots,Trim,Purge,Verify,Restore,Partitions,Crashes,Swarm")]
     // A repaired replica and a node whose write had moved a row waited for each other.
     [InlineData("247588793:FullySharded,ShardByValue,HotCounter,Edges,Snapshots,Trim,Purge,Drain,Restore,FilterChanges,Crashes,Corruption,Swarm")]
-    // An edge keeps the last writes of a restored node, which no other node has received.
+    // An edge kept the last writes of a restored node, which no other node had received.
     [InlineData("503030191:FullySharded,ShardByValue,HotCounter,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Restore,Partitions,ReadErrors,Corruption,"
         + "DiskRollback,Swarm")]
     // Fails if a write does not wait for a short read lease.

@@ -453,6 +453,9 @@ public abstract record PositionUpdate
     /// <summary>Sets <see cref="ReplicationPositions.RowsOwed"/>: to the head if the copy is due, and otherwise to infinity.</summary>
     internal sealed record OwesRows(NodeName Edge, bool IsDue) : PositionUpdate;
 
+    /// <summary>Raises <see cref="ReplicationPositions.Seen"/>.</summary>
+    internal sealed record Saw(Stamp Change) : PositionUpdate;
+
     /// <summary>Sets <see cref="HubProgress.NeedsCopy"/>.</summary>
     internal sealed record NeedsHubCopy(NodeName Hub) : PositionUpdate;
 

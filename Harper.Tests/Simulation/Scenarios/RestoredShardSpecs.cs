@@ -103,6 +103,34 @@ public sealed class RestoredShardSpecs
         }
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_edge_should_not_keep_a_write_that_only_it_has_received_before_a_rollback(bool isRestore) => Run(Feature.Edges, () =>
+    {
+        var (workload, edge) = (_cluster.Get<FullyShardedWorkload>(), Nodes.Find(node => node.Role == NodeRole.Edge)!);
+        var writer = _cluster.Cores.Find(node => !edge.Hubs.Contains(node))!;
+        var layout = Replicas.TableOn(writer).Layout;
+        var key = Enumerable.Range(100, 1000).Select(number => KeyCodec.FromNumber(number)).First(each => !layout.Holds(writer.Self, each, null));
+        workload.WriteNow(Nodes[0], [new ClientWrite(key, WriteMode.Put, ("x", 1))]);
+        Recovery.Run(_cluster);
+        var backup = writer.Backup();
+
+        // The hub looks the row up because of the second write, and finds the first on its origin.
+        foreach (var session in _cluster.Sessions.Where(each => each.Sender == writer)) session.StalledUntil = double.MaxValue;
+        workload.WriteNow(writer, [new ClientWrite(key, WriteMode.Patch, ("lost", 1))]);
+        workload.WriteNow(Nodes[0], [new ClientWrite(key, WriteMode.Patch, ("y", 2))]);
+        _cluster.Deliver();
+        Assert.Equal("lost=1 x=1 y=2", RowOn(edge));
+
+        _cluster.Restart(writer, isRestore ? () => writer.Restore(backup) : () => writer.SetBack(backup));
+        Replicas.OnSetBack(writer, isTold: isRestore);
+        _cluster.Workloads.Remove(workload);
+        _cluster.Until("the edge has the row of the replicas", () => RowOn(edge) == "x=1 y=2");
+
+        string RowOn(SimulatedNode node) => RowText.Of(RowText.Stored(node, FullyShardedWorkload.Table, key));
+    });
+
     private void Run(Feature features, Action script) => Run(features, """{"copies":2}""", script);
 
     private void Run(Feature features, string sharding, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>

@@ -121,13 +121,10 @@ internal sealed class FullyShardedWorkload : Workload
     private static bool IsInAlarm(IDatabaseEngine engine, RecordKey key) =>
         engine.Doubted(engine.Catalog.Find(Table)!, Doubt.Restored, int.MaxValue).Exists(doubted => doubted.Length == 0 || doubted == key);
 
-    /// <summary>A hub can have passed on the last writes of a lost or restored node, which no replica has received.</summary>
+    /// <summary>A hub can have passed on the last writes of a lost node, which no replica has received.</summary>
     private bool KeepsLostWrite(SimulatedNode edge, RecordKey key, Row? row) =>
-        row is not null && row.Stamps.Any(stamp => stamp != default && IsLost(stamp))
+        row is not null && row.Stamps.Any(stamp => stamp != default && !Nodes.Exists(node => node.Self == stamp.Origin))
         && _ledger.HasDoubts(key) && _ledger.FindDifference(edge, key, RowText.Of(row)) is null;
-
-    private bool IsLost(Stamp stamp) => Nodes.Find(node => node.Self == stamp.Origin) is not { } origin
-        || (origin.Role == NodeRole.Core && Cluster.Cores.TrueForAll(node => node.VersionOf(stamp.Origin) < stamp.Version));
 
     private string NextRule()
     {

@@ -18,6 +18,7 @@ internal static class PositionResolution
         foreach (var update in request.Updates)
         {
             if (update is PositionUpdate.RunsLost lost) RoutingResolution.Lost(group, lost.Runs);
+            else if (update is PositionUpdate.Saw saw) RemoteResolution.Saw(group, saw.Change);
             else Apply(group, update);
         }
 

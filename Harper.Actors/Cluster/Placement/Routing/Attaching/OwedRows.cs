@@ -4,6 +4,8 @@ using Harper.Actors.Residency;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Positions;
+using Harper.Core.Records;
 
 namespace Harper.Actors.Routing;
 
@@ -23,6 +25,21 @@ internal sealed class OwedRows(NodeName edge, IDatabaseHandle database)
     /// <summary>A copy that began earlier would wait for the member, and hold up all other changes.</summary>
     public bool AreAllBack(IEnumerable<SpreadTable> tables) => tables.All(table =>
         table.Routed.Routing is not { IsRouted: true } || UndeliveredBy(table, table.Routed.Members.Where(member => !table.Routed.IsPresent(member))) == 0);
+
+    /// <summary>
+    /// Comes before rows are sent. If they have a write that is not yet in this node's log, only the edge may ever receive it. The next handshake must
+    /// name that write, so that its origin notices if it has lost it. The edge then gets a copy.
+    /// </summary>
+    /// <exception cref="OperationError">503: it cannot be stored.</exception>
+    public Task NoteSentAsync(RoutedTable routed, IEnumerable<Row> rows)
+    {
+        var positions = database.Engine.Positions;
+        var unknown = rows.SelectMany(row => row.Stamps)
+            .Where(stamp => stamp.Origin != routed.Self && routed.Members.Contains(stamp.Origin))
+            .Where(stamp => stamp.Version > (PeerMarks.Of(positions, stamp.Origin) ?? 0));
+        ImmutableArray<PositionUpdate> newest = [.. unknown.GroupBy(stamp => stamp.Origin).Select(stamps => new PositionUpdate.Saw(stamps.Max()))];
+        return newest.IsEmpty ? Task.CompletedTask : StoreAsync(newest);
+    }
 
     /// <inheritdoc cref="StoreAsync(ImmutableArray{PositionUpdate})"/>
     public Task StoreAsync(bool isDue)

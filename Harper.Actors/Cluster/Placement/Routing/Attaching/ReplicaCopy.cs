@@ -79,6 +79,7 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
         var page = RowPage.Unite(pages, ExpiryRule.Of(routed.Table.Definition ?? throw RoutedReads.Dropped(routed.Table)));
         if (page.Rows.Any(each => each.Row.IsSeen(began) && !IsWhole(each.Row))) throw RoutedReads.Incomplete(routed, []);
         await Following.RoutedBlobs.BringAsync(routed, page.Rows.Select(each => each.Row), CancellationToken.None).ConfigureAwait(false);
+        await new OwedRows(kept.Peer, routed.Table.Database).NoteSentAsync(routed, page.Rows.Select(each => each.Row)).ConfigureAwait(false);
         return page with { Rows = page.Rows.RemoveAll(each => !IsWhole(each.Row)) };
 
         static bool IsWhole(Row row) => !row.HasValues || PartialRow.IsWhole(row.Value) || Referral.Is(row.Value);

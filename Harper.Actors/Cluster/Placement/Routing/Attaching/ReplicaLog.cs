@@ -185,6 +185,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
             if (missed.Count > 0) throw new OperationError(502, $"only {string.Join(", ", missed)} may have the rows of its last writes");
             var own = found.Select(each => each.Second).OfType<Row>().Where(plan.Rows!.Down[name].Matches);
             await RoutedBlobs.BringAsync(_tables[name].Routed, own, default).ConfigureAwait(false);
+            await _owed.NoteSentAsync(_tables[name].Routed, found.Select(each => each.Second).OfType<Row>()).ConfigureAwait(false);
             foreach (var (key, row) in found) changed.Found(name, key, row);
             if (_owed.UndeliveredBy(_tables[name], silent) is > 0 and var lacked && !_owed.AwaitsMember
                 && found.Exists(each => changed.MayHaveEntered(name, each.First, each.Second, lacked)))
