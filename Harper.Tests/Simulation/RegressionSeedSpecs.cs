@@ -811,6 +811,11 @@ public sealed class RegressionSeedSpecs
     // An edge kept the last writes of a restored node, which no other node had received.
     [InlineData("503030191:FullySharded,ShardByValue,HotCounter,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Restore,Partitions,ReadErrors,Corruption,"
         + "DiskRollback,Swarm")]
+    // A copy passed over an edge's writes on one replica, and the other replica was rolled back.
+    [InlineData("643424365:FullySharded,HotCounter,Edges,SmallThresholds,Purge,Resync,Partitions,Crashes,Corruption,DiskRollback,NodeLoss,CounterRuns,Swarm")]
+    // After a partition, a hub copied its own rows to an edge, although it knew of a write that only other replicas had.
+    [InlineData("643717214:FullySharded,HotCounter,Edges,Snapshots,Trim,Purge,Resync,Partitions,Crashes,FullDisk,Corruption,DiskRollback,NodeLoss,Orders,Sql,"
+        + "RaftLogs,Swarm")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

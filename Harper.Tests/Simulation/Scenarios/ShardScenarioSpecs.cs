@@ -91,6 +91,25 @@ public sealed class ShardScenarioSpecs
     });
 
     [Fact]
+    public void A_node_should_not_count_on_deliveries_to_replicas_that_it_takes_for_lost() => Run(Feature.None, _ =>
+    {
+        var (origin, alone) = (Nodes[0], Nodes[^1]);
+        var earlier = Replicas.TableOn(origin).Steering.Report();
+        foreach (var node in Nodes[..^1])
+        {
+            _cluster.Isolate(node);
+            Until(() => Replicas.TableOn(alone) is { Relied: [var layout] } && layout.IndexOf(node.Self) < 0);
+        }
+
+        var version = origin.VersionOf(origin.Self);
+        Assert.True(Replicas.TableOn(alone).HasDelivered(origin.Self, version));
+
+        // The origin's layout still names all nodes, so this report could be of writes that it has made during the partition.
+        Replicas.TableOn(alone).Hear(origin.Self, earlier);
+        Assert.False(Replicas.TableOn(alone).HasDelivered(origin.Self, version));
+    });
+
+    [Fact]
     public void A_write_that_is_trimmed_during_a_rebalancing_step_should_not_count_as_delivered() => Run(Feature.None, _ =>
     {
         var (writer, table) = (Nodes[0], Replicas.TableOn(Nodes[0]));
@@ -117,6 +136,27 @@ public sealed class ShardScenarioSpecs
         Write(Nodes[0], increment);
         Recovery.Run(_cluster);
         Assert.Equal("c=2 x=1", RowText.Of(RowText.Stored(edge, FullyShardedWorkload.Table, increment.Key)));
+    });
+
+    [Fact]
+    public void An_edge_should_return_a_write_that_its_replicas_have_lost() => Run(Feature.Edges, _ =>
+    {
+        var edge = Nodes.Find(node => node.Role == NodeRole.Edge)!;
+        var replicas = _cluster.Cores.FindAll(node => !edge.Hubs.Contains(node))[..2];
+        var layout = Replicas.TableOn(replicas[0]).Layout;
+        var key = Enumerable.Range(100, 1000).Select(number => KeyCodec.FromNumber(number))
+            .First(each => replicas.TrueForAll(node => layout.Holds(node.Self, each, null)));
+        Write(Nodes[0], new ClientWrite(key, WriteMode.Put, ("x", 1)));
+        Recovery.Run(_cluster);
+        var backups = replicas.ToDictionary(node => node, node => node.Backup());
+        Write(edge, new ClientWrite(key, WriteMode.Patch, ("y", 2)));
+        Recovery.Run(_cluster);
+
+        // Without the logs, the replicas take full copies, which omit the sharded table.
+        Nodes.ForEach(node => node.Commit(new CommitRequest.TrimLog(node.Engine.Positions.Head)));
+        Replicas.SetBackNodes.UnionWith(replicas.Select(node => node.Self));
+        foreach (var (node, backup) in backups) _cluster.Restart(node, () => node.SetBack(backup));
+        Until(() => replicas.TrueForAll(node => RowText.Of(RowText.Stored(node, FullyShardedWorkload.Table, key)) == "x=1 y=2"));
     });
 
     /// <summary>No hub is a replica of the row, so their logs never show the hidden write.</summary>

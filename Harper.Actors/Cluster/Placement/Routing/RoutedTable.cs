@@ -16,6 +16,10 @@ internal sealed class RoutedTable
     private static readonly ImmutableDictionary<NodeName, double> Nothing = ImmutableDictionary<NodeName, double>.Empty;
 
     private ImmutableDictionary<NodeName, RoutingReport> _reports = ImmutableDictionary<NodeName, RoutingReport>.Empty;
+
+    /// <summary>The peers whose last report was of deliveries to replicas that this node counted as lost at that time.</summary>
+    private ImmutableHashSet<NodeName> _deliveredElsewhere = [];
+
     private volatile TableRouting? _walked;
     private volatile Layout? _last;
     private volatile bool _isBehind;
@@ -103,11 +107,12 @@ internal sealed class RoutedTable
 
     /// <summary>
     /// Whether an origin has said that every holder has its changes up to a version. One that counts this node as lost has delivered them to other replicas
-    /// than this node would ask.
+    /// than this node would ask. So has one whose replicas this node counts as lost, unless it has taken over their rows since that report.
     /// </summary>
     public bool HasDelivered(NodeName origin, double version) =>
         Reports.GetValueOrDefault(origin) is { Walked: true } report && report.Delivered.Values.All(delivered => delivered >= version)
-        && report.Routing?.Layout.Lost.Any(node => node.Name == Self) != true;
+        && report.Routing?.Layout.Lost.Any(node => node.Name == Self) != true
+        && !(Volatile.Read(ref _deliveredElsewhere).Contains(origin) && DependsOnLostReplicas(report));
 
     public bool HasWalked(TableRouting routing) => _walked is { } walked && (walked.Layout.Id, walked.Since) == (routing.Layout.Id, routing.Since);
 
@@ -125,6 +130,8 @@ internal sealed class RoutedTable
     {
         foreach (var (attribute, disguises) in report?.Disguised ?? Disguises.None) Table.Notes?.Disguised.Add(attribute, disguises);
         if (report?.Runs is { } runs) Witness.Hear(runs);
+        var isElsewhere = report is not null && DependsOnLostReplicas(report);
+        ImmutableInterlocked.Update(ref _deliveredElsewhere, peers => isElsewhere ? peers.Add(peer) : peers.Remove(peer));
         ImmutableInterlocked.Update(ref _reports, reports => report is null ? reports.Remove(peer) : reports.SetItem(peer, report));
     }
 
@@ -172,6 +179,9 @@ internal sealed class RoutedTable
 
     /// <summary>Does a bounded piece of the keeper's work. True: more is waiting.</summary>
     public Task<bool> StepAsync(CancellationToken cancellation) => Keeper.StepAsync(cancellation);
+
+    private bool DependsOnLostReplicas(RoutingReport report) => Routing?.Layout.Lost is [_, ..] lost
+        && report.Routing?.Layout.IsCoveredBy(node => !lost.Any(each => each.Name == node.Name)) == false;
 
     private sealed class Drop(RoutedTable table) : IDisposable
     {

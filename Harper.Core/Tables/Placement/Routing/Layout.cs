@@ -161,6 +161,10 @@ internal sealed class Layout : IEquatable<Layout>
         });
     }
 
+    /// <summary>Whether a replica was restored, repaired or rolled back.</summary>
+    public bool HasNewIncarnationSince(Layout earlier) =>
+        earlier.Nodes.Concat(earlier.Lost).Any(node => IndexOf(node.Name) >= 0 && !Has(node.Name, node.Life));
+
     public bool Equals(Layout? other) => Id == other?.Id;
 
     public override bool Equals(object? obj) => Equals(obj as Layout);
