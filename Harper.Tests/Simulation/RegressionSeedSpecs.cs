@@ -816,6 +816,12 @@ public sealed class RegressionSeedSpecs
     // After a partition, a hub copied its own rows to an edge, although it knew of a write that only other replicas had.
     [InlineData("643717214:FullySharded,HotCounter,Edges,Snapshots,Trim,Purge,Resync,Partitions,Crashes,FullDisk,Corruption,DiskRollback,NodeLoss,Orders,Sql,"
         + "RaftLogs,Swarm")]
+    // An edge kept a delete that a restored replica had lost.
+    [InlineData("12405317:FullySharded,Edges,Snapshots,DeferredSync,SmallThresholds,Trim,Purge,Restore,Partitions,Crashes,DiskRollback,Swarm")]
+    // A repaired edge repeated a put from its log after the row's tombstone was purged.
+    [InlineData("12543901:Eventual,FullySharded,ShardByValue,Edges,Purge,Restore,Partitions,Crashes,Corruption,Swarm")]
+    // A hub accepted a put from a repaired edge that it had rejected before, below a sum.
+    [InlineData("978667743:FullySharded,GuardedShards,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Crashes,Corruption,DiskRollback,Swarm")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

@@ -38,6 +38,8 @@ internal static class PurgedEdgeRows
     {
         var (positions, edge) = (group.Positions, request.Via);
         if (changes.Count == 0 || positions.Copy is not { Purges: { } purges } copy || copy.Source != edge) return;
+        RemoveSettled(group, request, changes);
+        if (changes.Count == 0) return;
 
         // A hub that was rolled back too has forgotten what the edge had acknowledged, so the edge's vector alone decides.
         var isStale = purges.IsStale || PeerMarks.HasNewIncarnation(positions, edge, copy.SourceIncarnation)
@@ -51,6 +53,24 @@ internal static class PurgedEdgeRows
         var purged = PurgedRows.In(group, edge, copy with { Purges = purges with { IsStale = true } }, compared: null);
         if (purged is not null) RemovePurged(group, request.Filter, changes, purged, isStale);
         RepairedRows.QuarantineOnHub(group, request, changes, purged);
+    }
+
+    /// <summary>
+    /// A repaired edge repeats old writes from its log. Those to a fully sharded table that are settled were either delivered or refused for good, and a
+    /// hub cannot tell from its own rows what has become of them (rule 47).
+    /// </summary>
+    private static void RemoveSettled(CommitGroup group, CommitRequest.FilteredRows request, List<CopiedChange> changes)
+    {
+        var first = changes[0].Change;
+        if (group.Positions.Missing is not null || group.State.FindRows(first.Table) is not { } table) return;
+        var settled = changes.FindAll(copied => copied.Stamp.Origin == request.Via && table.Rules.IsSettledElsewhere(group, table, copied.Stamp));
+        foreach (var copied in settled)
+        {
+            var wasRefused = RepeatedChanges.IsSetAside(group, copied.Stamp, group.Find(table, first.Key));
+            var isFromLog = request.Sweep is null;
+            if (wasRefused || isFromLog) changes.RemoveAll(each => each.Stamp == copied.Stamp);
+            if (wasRefused) EdgeResolution.LogRefusal(group, copied);
+        }
     }
 
     private static void RemovePurged(CommitGroup group, RowFilter filter, List<CopiedChange> changes, PurgedRows purged, bool isStale)

@@ -26,7 +26,7 @@ internal static class RoutingResolution
         if (next == before || table.Definition.Residency is null) return;
         TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Routing = next } });
         if (AttachedSteps.AwaitsCopy(next, group.State.Self)) WantCopy(group, table);
-        if (before is not null && next is not null && next.Layout.HasNewIncarnationSince(before.Layout)) WantCopiesFromEdges(group, table);
+        if (before is not null && next is not null && next.Layout.HasNewIncarnationSince(before.Layout)) ResyncEdges(group, table);
 
         // Peers drop rows on the word that this node is under a layout.
         (group.MustSync, group.AdvancesRun) = (true, true);
@@ -62,11 +62,16 @@ internal static class RoutingResolution
         };
     }
 
-    /// <summary>An edge does not wait for the replicas of its writes, so the one that has lost data may have been the only one to have them (rule 53).</summary>
-    private static void WantCopiesFromEdges(CommitGroup group, TableState table)
+    /// <summary>
+    /// Edges may have changes that a replica has lost (rule 53). A copy from each edge returns its own writes, and a copy to it then removes the others.
+    /// </summary>
+    private static void ResyncEdges(CommitGroup group, TableState table)
     {
-        var writers = group.Positions.FiltersOfEdges.Where(filter => filter.Tables.Contains(table.Name) && group.Positions.Through.ContainsKey(filter.Edge));
-        group.Positions = writers.Aggregate(group.Positions, (positions, filter) => Edges.HubFollowing.SetNeedsCopy(positions, filter.Edge, true));
+        foreach (var edge in group.Positions.FiltersOfEdges.Where(filter => filter.Tables.Contains(table.Name)).Select(filter => filter.Edge))
+        {
+            group.Positions = group.Positions with { RowsOwed = group.Positions.RowsOwed.SetItem(edge, double.PositiveInfinity) };
+            if (group.Positions.Through.ContainsKey(edge)) group.Positions = Edges.HubFollowing.SetNeedsCopy(group.Positions, edge, true);
+        }
     }
 
     /// <summary>The files are older than what the other nodes take this one to have.</summary>

@@ -17,6 +17,11 @@ internal sealed class OwedRows(NodeName edge, IDatabaseHandle database)
 {
     public bool AwaitsMember => double.IsInfinity(database.Engine.Positions.RowsOwed.GetValueOrDefault(edge));
 
+    /// <summary>A copy to the edge would remove the rows that the replicas have lost, so the edge must return them first.</summary>
+    public bool AwaitsEdge => database.Engine.Positions is var positions
+        && positions.Taken.GetValueOrDefault(edge) is not { IsNone: true }
+        && (positions.Hubs.GetValueOrDefault(edge).NeedsCopy || positions.Copy?.Source == edge);
+
     /// <summary>The newest version that only one of these members may have; 0: the replicas have all their writes.</summary>
     public double UndeliveredBy(SpreadTable table, IEnumerable<NodeName> members) => members
         .Select(member => database.Engine.Positions.Through.GetValueOrDefault(member) is var last && !table.Routed.HasDelivered(member, last) ? last : 0)

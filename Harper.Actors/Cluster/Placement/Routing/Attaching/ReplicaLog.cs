@@ -115,7 +115,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     {
         var positions = database.Engine.Positions;
         if (positions.OwesRowsAfter(kept.Peer, plan.RowsAfter) && !plan.ByPosition(positions).IsNone) throw CopyIsDue();
-        if (_completing is not null || !_owed.AwaitsMember || !_owed.AreAllBack(tables)) return false;
+        if (_completing is not null || !_owed.AwaitsMember || _owed.AwaitsEdge || !_owed.AreAllBack(tables)) return false;
         if (tables.FirstOrDefault() is { } table) _completing = kept.TryAsync(table, OweCopyAsync(), _ => null);
         else _completing = OweCopyAsync()!;
         return true;
