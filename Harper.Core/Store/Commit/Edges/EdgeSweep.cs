@@ -24,9 +24,9 @@ internal static class EdgeSweep
         var listed = request.Changes.Select(each => each.Copied.Change.Key).ToHashSet();
         var isAhead = range is { UpTo: null, Ends: false };
         RemoveTombstonesOfLostWrites(group, table, request, sweep);
-        var removed = Routing.SpreadFilter.Applies(table.Definition)
-            ? StaleEdgeRows.RemoveLostChanges(group, table, request, sweep)
-            : RemoveDeletedValues(group, table, request, sweep);
+        var removed = table.Rules.StoresWholeRows
+            ? RemoveDeletedValues(group, table, request, sweep)
+            : StaleEdgeRows.RemoveLostChanges(group, table, request, sweep);
         if (DefersLostWrites(group, sweep)) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
         foreach (var key in KeysOf(group, table, range, isAhead ? AheadAtOnce : int.MaxValue).Where(key => !listed.Contains(key)).ToList())
         {
