@@ -822,6 +822,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("12543901:Eventual,FullySharded,ShardByValue,Edges,Purge,Restore,Partitions,Crashes,Corruption,Swarm")]
     // A hub accepted a put from a repaired edge that it had rejected before, below a sum.
     [InlineData("978667743:FullySharded,GuardedShards,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Crashes,Corruption,DiskRollback,Swarm")]
+    // An edge took the outdated result of a lookup for the refusal of its write, and dropped a row that matches its filter.
+    [InlineData("644707924:FullySharded,ShardByValue,Edges,SmallThresholds,Purge,Restore,Partitions,FullDisk,NodeLoss,Swarm")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

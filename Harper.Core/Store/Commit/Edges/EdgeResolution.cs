@@ -234,6 +234,10 @@ internal static class EdgeResolution
             && (decided.Origin != group.State.Self || stamp.Origin == group.State.Self);
         if (isBack && !(stamp.Origin == group.State.Self && current.Has(stamp))) return false;
 
+        // A refusal looks the same as the result of a lookup that has missed the newer change, and no log names that change again.
+        var mayBeOutdated = isBack && !table.Rules.StoresWholeRows && group.Positions.Copy?.Source != request.Via;
+        if (mayBeOutdated) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
+
         if (stamp.Origin == group.State.Self) receipt = stamp.Version;
         if (GivenMarks.HasLocalWrite(group, row, request, receipt)) return false;
 
