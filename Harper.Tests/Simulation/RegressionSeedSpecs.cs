@@ -824,6 +824,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("978667743:FullySharded,GuardedShards,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Partitions,Crashes,Corruption,DiskRollback,Swarm")]
     // An edge took the outdated result of a lookup for the refusal of its write, and dropped a row that matches its filter.
     [InlineData("644707924:FullySharded,ShardByValue,Edges,SmallThresholds,Purge,Restore,Partitions,FullDisk,NodeLoss,Swarm")]
+    // The return of a lost replica made the hubs copy from their edges, and the full copies that followed skipped messages.
+    [InlineData("599702464:Eventual,Messages,Ddl,FullySharded,SingleReplica,GuardedShards,Edges,Purge,Partitions,Crashes,ReadErrors,WithheldWrites")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

@@ -161,9 +161,8 @@ internal sealed class Layout : IEquatable<Layout>
         });
     }
 
-    /// <summary>Whether a replica was restored, repaired or rolled back.</summary>
-    public bool HasNewIncarnationSince(Layout earlier) =>
-        earlier.Nodes.Concat(earlier.Lost).Any(node => IndexOf(node.Name) >= 0 && !Has(node.Name, node.Life));
+    /// <summary>Whether a replica was restored, repaired or rolled back. A layout does not show that of its lost nodes.</summary>
+    public bool HasNewIncarnationSince(Layout earlier) => earlier.Nodes.Any(node => IndexOf(node.Name) >= 0 && !Has(node.Name, node.Life));
 
     public bool Equals(Layout? other) => Id == other?.Id;
 
