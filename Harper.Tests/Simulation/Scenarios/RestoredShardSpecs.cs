@@ -131,6 +131,34 @@ public sealed class RestoredShardSpecs
         string RowOn(SimulatedNode node) => RowText.Of(RowText.Stored(node, FullyShardedWorkload.Table, key));
     });
 
+    [Fact]
+    public void An_edge_should_not_keep_the_last_write_of_a_node_that_is_restored_after_a_long_outage() => Run(Feature.Edges, () =>
+    {
+        var (workload, edge) = (_cluster.Get<FullyShardedWorkload>(), Nodes.Find(node => node.Role == NodeRole.Edge)!);
+        var replicas = _cluster.Cores.FindAll(node => !edge.Hubs.Contains(node))[..2];
+        var (writer, layout) = (replicas[0], Replicas.TableOn(replicas[0]).Layout);
+        var key = Enumerable.Range(100, 1000).Select(number => KeyCodec.FromNumber(number))
+            .First(each => replicas.TrueForAll(node => layout.Holds(node.Self, each, null)));
+        workload.WriteNow(Nodes[0], [new ClientWrite(key, WriteMode.Put, ("x", 1))]);
+        Recovery.Run(_cluster);
+        var backup = writer.Backup();
+
+        // The hubs log only the key of this write.
+        _cluster.Part(replicas[1], writer);
+        workload.WriteNow(writer, [new ClientWrite(key, WriteMode.Patch, ("lost", 1))]);
+        _cluster.Until("the edge has the write", () => RowOn(edge) == "lost=1 x=1");
+        _cluster.Isolate(writer);
+        _cluster.Until("the others go on without the writer", () => Replicas.TableOn(Nodes[0]).Relied is [{ Lost: [_] }]);
+
+        _cluster.Restart(writer, () => writer.Restore(backup));
+        Replicas.OnSetBack(writer, isTold: true);
+        _cluster.Workloads.Remove(workload);
+        _cluster.Heal();
+        _cluster.Until("the edge has the row of the replicas", () => RowOn(edge) == "x=1");
+
+        string RowOn(SimulatedNode node) => RowText.Of(RowText.Stored(node, FullyShardedWorkload.Table, key));
+    });
+
     private void Run(Feature features, Action script) => Run(features, """{"copies":2}""", script);
 
     private void Run(Feature features, string sharding, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>

@@ -420,6 +420,7 @@ internal static class CopyResolution
         group.Positions = SetBack.WithIncarnationsOfSource(group.Positions, before, cursor);
         group.Positions = SetBack.WithEndOfRecovery(group.Positions, before, group.Head);
         CopySweep.RequireCopiesToEdges(group, before, cursor);
+        RoutingResolution.OnCopyEnd(group, before, cursor);
         RemoteResolution.MoveCursor(group, cursor.Source, request.IssuerPosition);
         Edges.HubFollowing.OnCopyEnd(group, request);
         return new CommitResult.Applied(true);

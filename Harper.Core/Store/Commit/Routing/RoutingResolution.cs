@@ -62,6 +62,14 @@ internal static class RoutingResolution
         };
     }
 
+    /// <summary>Only its new incarnation shows that a replica was restored while it counted as lost.</summary>
+    /// <param name="before">The positions before the copy ended.</param>
+    public static void OnCopyEnd(CommitGroup group, ReplicationPositions before, CopyCursor copy)
+    {
+        if (before.FilterOfEdge(copy.Source) is not null || !PeerMarks.HasNewIncarnation(before, copy.Source, copy.SourceIncarnation)) return;
+        foreach (var table in group.State.Tables.Values.Where(table => table.Definition.Routing is not null)) ResyncEdges(group, table);
+    }
+
     /// <summary>
     /// Edges may have changes that a replica has lost (rule 53). A copy from each edge returns its own writes, and a copy to it then removes the others.
     /// </summary>
