@@ -826,6 +826,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("644707924:FullySharded,ShardByValue,Edges,SmallThresholds,Purge,Restore,Partitions,FullDisk,NodeLoss,Swarm")]
     // The return of a lost replica made the hubs copy from their edges, and the full copies that followed skipped messages.
     [InlineData("599702464:Eventual,Messages,Ddl,FullySharded,SingleReplica,GuardedShards,Edges,Purge,Partitions,Crashes,ReadErrors,WithheldWrites")]
+    // A drain left one copy of a tombstone, and the restore of that node undid the delete.
+    [InlineData("522173818:FullySharded,ShardByValue,GuardedShards,Edges,Resync,Join,Drain,Restore,CounterRuns,Swarm")]
     // Fails if a write does not wait for a short read lease.
     [InlineData("499618480:RecreatedTables,Ddl,FullySharded,SingleReplica,ShardByValue,SmallThresholds,Trim,Purge,Crashes,LocalQuorum,Orders,Sql")]
     // A read ignored the rows of a restored replica that had already been checked.

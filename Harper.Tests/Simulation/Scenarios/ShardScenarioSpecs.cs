@@ -39,6 +39,26 @@ public sealed class ShardScenarioSpecs
     });
 
     [Fact]
+    public void A_drain_should_keep_the_number_of_copies_of_a_tombstone() => Run(Feature.None, _ =>
+    {
+        var key = KeyCodec.FromNumber(0);
+        ChangeRule("""{"copies":2,"by":"x"}""");
+        Write(Nodes[0], Put(0));
+        Recovery.Run(_cluster);
+        var replica = Nodes.FindLast(HasKey)!;
+        Write(replica, ClientWrite.Of(0, WriteMode.Delete));
+        Recovery.Run(_cluster);
+        Assert.Equal(2, Nodes.Count(HasKey));
+
+        replica.IsDraining = true;
+        Recovery.Run(_cluster);
+        Assert.DoesNotContain(replica, Nodes);
+        Assert.Equal(2, Nodes.Count(HasKey));
+
+        bool HasKey(SimulatedNode node) => RowText.Stored(node, FullyShardedWorkload.Table, key) is not null;
+    });
+
+    [Fact]
     public void A_geo_pinned_record_without_a_place_should_outlast_the_nodes_that_have_it() => Run(Feature.None, _ =>
     {
         var key = KeyCodec.FromNumber(0);

@@ -37,8 +37,8 @@ internal static class HandOverResolution
             var before = row.Current;
             var united = RowUnion.Of(before is null ? null : CounterSums.ToUnite(before, table.Definition), given, table.Expiry);
 
-            // The sender chooses the replicas of a record without a place.
-            var isChosen = request.From is not null && united.HasValues;
+            // The sender chooses the replicas of a record or tombstone without a place.
+            var isChosen = request.From is not null && (united.HasValues || !request.Under.IsStrict);
             done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null || isChosen);
             if (!done[i] && before is { IsPassing: true } && request.Under.IsScattered && request.Under.Holds(group.State.Self, key, given))
             {

@@ -168,7 +168,8 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
         {
             if (item.United is not { IsGoneHere: false } united) continue;
             item.Holders = RowPlace.Of(Layout, item.Key, united, item.Own is null ? item.Prints.Keys : item.Prints.Keys.Append(Self));
-            if (HasNoPlace(item)) item.Holders = RowPlace.WithCopies(Layout, item.Key, item.Holders, (Self, routed.Table.Database.Engine.Shard));
+            if (HasNoPlace(item) || IsDrainedTombstone(item))
+                item.Holders = RowPlace.WithCopies(Layout, item.Key, item.Holders, (Self, routed.Table.Database.Engine.Shard));
             var (print, whole) = (RowUnion.Fingerprint(united), RowUnion.WholeFingerprint(united));
 
             // A holder may have failed over another row, after it had answered about this one.
@@ -186,7 +187,7 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
         {
             for (var i = 0; i < some.Count; i++)
             {
-                if (done[i] != Handling.Refused) some[i].Vouched++;
+                if (done[i] != Handling.Refused || (IsDrainedTombstone(some[i]) && IsNewCopy(node, some[i]))) some[i].Vouched++;
                 else if (!IsOptional(node, some[i])) some[i].IsOpen = true;
                 some[i].HasMoved |= done[i] == Handling.Arrived;
             }
@@ -196,8 +197,15 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
     }
 
     /// <summary>An earlier release refuses a new copy of a record without a place. That must not block rebalancing while this node keeps it.</summary>
-    private bool IsOptional(NodeName node, Item item) =>
-        HasNoPlace(item) && item.Holders.Contains(Self) && !item.Prints.ContainsKey(node) && node != Self && !_silent.ContainsKey(node);
+    private bool IsOptional(NodeName node, Item item) => HasNoPlace(item) && item.Holders.Contains(Self) && IsNewCopy(node, item);
+
+    private bool IsNewCopy(NodeName node, Item item) => !item.Prints.ContainsKey(node) && node != Self && !_silent.ContainsKey(node);
+
+    /// <summary>
+    /// Without a new copy of such a tombstone, the restore of one node could undo the delete. An earlier release refuses that copy, and the drain goes on.
+    /// </summary>
+    private bool IsDrainedTombstone(Item item) => item is { Own.IsPassing: false, United.HasValues: false }
+        && Layout is { IsScattered: true, IsStrict: false } && routed.Table.IsHandedOver && Layout.IndexOf(Self) < 0;
 
     private async Task DropAsync(List<Item> items, double readAt)
     {
