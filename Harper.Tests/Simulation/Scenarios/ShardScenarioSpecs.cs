@@ -38,11 +38,14 @@ public sealed class ShardScenarioSpecs
         }
     });
 
-    [Fact]
-    public void A_drain_should_keep_the_number_of_copies_of_a_tombstone() => Run(Feature.None, _ =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_drain_should_keep_the_number_of_copies_of_a_tombstone(bool isGeoPinned) => Run(Feature.None, _ =>
     {
         var key = KeyCodec.FromNumber(0);
-        ChangeRule("""{"copies":2,"by":"x"}""");
+        var everyNode = string.Join(',', Nodes.Select(node => $"\"{node.Self}\""));
+        ChangeRule(isGeoPinned ? $$"""{"strict":true,"nodes":[{{everyNode}}],"copies":2,"by":"x"}""" : """{"copies":2,"by":"x"}""");
         Write(Nodes[0], Put(0));
         Recovery.Run(_cluster);
         var replica = Nodes.FindLast(HasKey)!;
@@ -177,6 +180,29 @@ public sealed class ShardScenarioSpecs
         Replicas.SetBackNodes.UnionWith(replicas.Select(node => node.Self));
         foreach (var (node, backup) in backups) _cluster.Restart(node, () => node.SetBack(backup));
         Until(() => replicas.TrueForAll(node => RowText.Of(RowText.Stored(node, FullyShardedWorkload.Table, key)) == "x=1 y=2"));
+    });
+
+    [Fact]
+    public void An_edge_should_return_a_write_that_only_a_removed_replica_had() => Run(Feature.Edges, _ =>
+    {
+        var edge = Nodes.Find(node => node.Role == NodeRole.Edge)!;
+        var replicas = _cluster.Cores.FindAll(node => !edge.Hubs.Contains(node))[..2];
+        var (behind, lost, layout) = (replicas[0], replicas[1], Replicas.TableOn(replicas[0]).Layout);
+        var key = Enumerable.Range(100, 1000).Select(number => KeyCodec.FromNumber(number))
+            .First(each => replicas.TrueForAll(node => layout.Holds(node.Self, each, null)));
+        Write(Nodes[0], new ClientWrite(key, WriteMode.Put, ("x", 1)));
+        Recovery.Run(_cluster);
+        _cluster.Isolate(behind);
+        Write(edge, new ClientWrite(key, WriteMode.Patch, ("y", 2)));
+        Until(() => HasAll(lost, edge));
+
+        // Without the logs, the other replica takes a full copy, which omits the sharded table.
+        Nodes.ForEach(node => node.Commit(new CommitRequest.TrimLog(node.Engine.Positions.Head)));
+        _cluster.Stop(lost);
+        _cluster.Heal();
+        Until(() => Replicas.TableOn(Nodes[0]).Relied is [{ Lost: [_] }]);
+        _cluster.Remove(lost);
+        Until(() => RowText.Of(RowText.Stored(behind, FullyShardedWorkload.Table, key)) == "x=1 y=2");
     });
 
     /// <summary>No hub is a replica of the row, so their logs never show the hidden write.</summary>

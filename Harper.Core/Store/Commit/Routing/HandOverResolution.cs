@@ -38,7 +38,7 @@ internal static class HandOverResolution
             var united = RowUnion.Of(before is null ? null : CounterSums.ToUnite(before, table.Definition), given, table.Expiry);
 
             // The sender chooses the replicas of a record or tombstone without a place.
-            var isChosen = request.From is not null && (united.HasValues || !request.Under.IsStrict);
+            var isChosen = request.From is not null;
             done[i] = RowPlace.Includes(request.Under, group.State.Self, key, united, hasKey: before is not null || isChosen);
             if (!done[i] && before is { IsPassing: true } && request.Under.IsScattered && request.Under.Holds(group.State.Self, key, given))
             {

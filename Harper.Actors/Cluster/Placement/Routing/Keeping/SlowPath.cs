@@ -205,7 +205,8 @@ internal sealed partial class SlowPath(RoutedTable routed, TableRouting routing,
     /// Without a new copy of such a tombstone, the restore of one node could undo the delete. An earlier release refuses that copy, and the drain goes on.
     /// </summary>
     private bool IsDrainedTombstone(Item item) => item is { Own.IsPassing: false, United.HasValues: false }
-        && Layout is { IsScattered: true, IsStrict: false } && routed.Table.IsHandedOver && Layout.IndexOf(Self) < 0;
+        && Layout.IsScattered && routed.Table.IsHandedOver && Layout.IndexOf(Self) < 0
+        && Border.IsInAnyPlace(Layout.Rule, Self, routed.Table.Database.Engine.Shard);
 
     private async Task DropAsync(List<Item> items, double readAt)
     {
