@@ -300,6 +300,24 @@ public sealed class ReceivingDataSpecs
     }
 
     [Fact]
+    public void The_deadline_for_progress_should_not_count_the_time_in_which_a_link_was_idle()
+    {
+        var drive = Streaming();
+        drive.Applied(drive.State.Pending);
+        var deadline = drive.State.Context.Deadlines.Progress;
+        drive.Now += 2 * deadline;
+
+        drive.Frame(new ControlFrame.SequenceIdUpdate(Now + 1));
+        Assert.Empty(drive.On(ReceivingEvent.Tick.Instance).Last.OfType<ReceivingEffect.Close>());
+
+        // More work for a writer that does not answer is no progress.
+        drive.Now += deadline;
+        drive.Frame(new ControlFrame.SequenceIdUpdate(Now + 2));
+        drive.Now += 1;
+        Assert.Equal(ReceivingDeadlines.NoProgress, drive.On(ReceivingEvent.Tick.Instance).Of<ReceivingEffect.Close>().Reason.Reason);
+    }
+
+    [Fact]
     public void Rule_21_while_another_session_copies_nothing_should_be_taken()
     {
         var drive = Streaming().On(ReceivingEvent.Yield.Instance);

@@ -41,7 +41,7 @@ public sealed partial record ReceivingState
     /// </summary>
     public int? HandshakeLeft { get; init; }
 
-    /// <summary>When there was progress last: a message arrived, or the writer answered.</summary>
+    /// <summary>When there was progress last: data arrived, an idle writer got a request, or the writer answered.</summary>
     public double ProgressAt { get; init; }
 
     public bool MadeProgress { get; init; }

@@ -106,6 +106,9 @@ internal sealed class ReceivingSteps(ReceivingState state, SessionMoment moment)
         // An edge stores a position before it confirms it (rule 49).
         if (Context.IsFromHub && position is { } reached && Moment.Positions.Hubs.GetValueOrDefault(Context.Peer).IsReplacedBy(reached, Moment.Now))
             request = (request ?? new CommitRequest.Positions([])) with { HubPosition = new(Context.Peer, reached) };
+
+        // The writer's deadline starts with its first request, however long the link was idle before.
+        if (State.Pending == 0) Progressed();
         State = State with { Pending = State.Pending + 1, PendingBytes = State.PendingBytes + bytes };
         Add(new ReceivingEffect.Apply(request is null ? null : request with { Bytes = bytes }, position, bytes));
     }

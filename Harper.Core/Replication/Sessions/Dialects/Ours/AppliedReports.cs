@@ -20,7 +20,6 @@ internal static class AppliedReports
         var version = isComplete ? positions.Through.GetValueOrDefault(origin) : 0;
         if (version > 0)
         {
-            step.Progressed();
             ReceivingFigures.OnStreamed(step, Math.Min(version, asked.Version), step.Figures.Drained);
 
             // Raft commits are applied without fsync. The position that the source sends next is confirmed after this one.
