@@ -854,6 +854,9 @@ public sealed class RegressionSeedSpecs
     [InlineData("194964107:FullySharded,ShardByValue,HotCounter,Edges,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,FullDisk,DiskRollback,Swarm")]
     // Two partitioned hubs changed a row, one of them into an edge's filter. Neither sent the other's change to the edge.
     [InlineData("1014791592:Eventual,FullySharded,HotCounter,Edges,Purge,Join,Drain,Restore,Partitions,Crashes,CounterRuns")]
+    // A simulated replica summed a hot counter without waiting for the writes of an edge.
+    [InlineData("599823174:FullySharded,SingleReplica,ShardByValue,HotCounter,GuardedShards,Edges,Snapshots,Trim,Purge,Join,Drain,FilterChanges,Partitions,"
+        + "Stalls,Crashes,ReadErrors,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

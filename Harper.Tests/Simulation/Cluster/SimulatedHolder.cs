@@ -1,3 +1,5 @@
+using Harper.Actors.Node;
+using Harper.Actors.Peers;
 using Harper.Actors.Residency;
 using Harper.Actors.Routing;
 using Harper.Core.Identity;
@@ -48,6 +50,10 @@ internal sealed class SimulatedHolder : IHolders, IClock
 
     public bool Keeps(SpreadTable table, NodeName peer) => _world.KeepsRows(peer);
 
+    public IEnumerable<MemberPresence> WritersOf(SpreadTable table) => _world.Cluster.All
+        .Where(member => member.Role != NodeRole.Receiver && SimulatedCluster.AreNeighbours(Node, member))
+        .Select(PresenceOf);
+
     public Task PauseAsync(int milliseconds, CancellationToken cancellation) => _world.Cluster.Calls.WaitAsync(() => false, milliseconds, Node);
 
     public Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation) =>
@@ -66,6 +72,12 @@ internal sealed class SimulatedHolder : IHolders, IClock
         > 2 when !Table.IsAttached && _world.Known[job - 3].Self is var peer && peer != Self && _polled.Add(peer) => PollAsync(peer),
         _ => Task.CompletedTask,
     });
+
+    private MemberPresence PresenceOf(SimulatedMember member)
+    {
+        if (_world.Cluster.Between(Node, member) is not { Receiving: OurReceivingEnd { State: var state } }) return new(member.Self, _started, InStep: false);
+        return new(member.Self, AwaySinceMs: null, ReceivingStatus.IsLevel(state, NowMs) && ReceivingStatus.Lag(state, NowMs) == 0);
+    }
 
     private HolderState StateOf(NodeName node) => node == Self || _present.Contains(node) ? HolderState.Present
         : NowMs - _heardAt.GetValueOrDefault(node, _started) > LostAfterMs ? HolderState.Lost : HolderState.Away;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Harper.Actors.Membership;
+using Harper.Actors.Node;
 using Harper.Actors.Peers;
 using Harper.Actors.Transport;
 using Harper.Core.Identity;
@@ -110,6 +111,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     public TableRoles RolesOf(SpreadTable table) => Around(table).Roles;
 
     public bool Keeps(SpreadTable table, NodeName peer) => Around(table).Keeps(peer);
+
+    public IEnumerable<MemberPresence> WritersOf(SpreadTable table) =>
+        (view.Of(table.Database.Name) ?? []).Where(member => Around(table).FlowOf(member.Name) is { Receives: true } or { IsFiltered: true });
 
     public string? ObstacleOf(SpreadTable table) => Around(table).Obstacle;
 

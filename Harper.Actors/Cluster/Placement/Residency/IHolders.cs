@@ -1,3 +1,4 @@
+using Harper.Actors.Node;
 using Harper.Core.Identity;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
@@ -36,6 +37,9 @@ internal interface IHolders
 
     /// <inheritdoc cref="TablePeers.Keeps"/>
     bool Keeps(SpreadTable table, NodeName peer) => false;
+
+    /// <summary>The neighbours from which this node takes changes of the table.</summary>
+    IEnumerable<MemberPresence> WritersOf(SpreadTable table) => [];
 
     /// <inheritdoc cref="TablePeers.Obstacle"/>
     string? ObstacleOf(SpreadTable table) => null;

@@ -102,10 +102,6 @@ public sealed class SpreadTables
         table.Residency is null || (Peers.RolesOf(Of(database, table)) is var roles
             && (table.IsRouted ? !roles.IsAttached && roles.Central.Contains(peer) : !(roles.IsAttached && _view.Settings.KeepsAll)));
 
-    /// <summary>The neighbours from which this node takes changes of the table.</summary>
-    internal IEnumerable<MemberPresence> WritersOf(SpreadTable table) =>
-        (_view.Of(table.Database.Name) ?? []).Where(member => Peers.Around(table).FlowOf(member.Name) is { Receives: true } or { IsFiltered: true });
-
     internal void NoteBlockedRead() => Interlocked.Increment(ref _blockedReads);
 
     /// <summary>Forgets tables that were dropped, and spreads those for which the configuration asks.</summary>

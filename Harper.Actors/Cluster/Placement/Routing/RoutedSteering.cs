@@ -64,7 +64,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
             var (before, sight) = (_seen, Look());
             routed.Reunion.Note(sight.Present);
             MissesWriter = sight.Situation.Own.Routing is { Filters: true } && RoutingSteps.MissesWriter(
-                sight.Situation, [.. (Table.Tables?.WritersOf(Table) ?? []).Where(writer => writer.IsPaused).Select(writer => writer.Name)]);
+                sight.Situation, [.. Table.Holders.WritersOf(Table).Where(writer => writer.IsPaused).Select(writer => writer.Name)]);
             _seen = sight;
             WatchProgress(sight);
             WatchChanges(sight.Situation);

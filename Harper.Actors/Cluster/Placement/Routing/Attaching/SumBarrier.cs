@@ -29,7 +29,7 @@ internal sealed class SumBarrier(SpreadTable table, NodeName receiver, Immutable
     public static ReadOnlyMemory<byte> Answer(SpreadTable table)
     {
         var through = table.Database.Engine.Positions.Through;
-        var writers = (table.Tables?.WritersOf(table) ?? []).Where(writer => !table.Routed.Members.Contains(writer.Name));
+        var writers = table.Holders.WritersOf(table).Where(writer => !table.Routed.Members.Contains(writer.Name));
         var bytes = new ArrayBufferWriter<byte>();
         RoutingBytes.Write(new StoredWriter(bytes), writers.ToImmutableDictionary(writer => writer.Name, writer => IsHeard(writer) ? 1d : 0));
         return bytes.WrittenMemory;
