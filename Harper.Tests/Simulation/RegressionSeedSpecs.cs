@@ -857,6 +857,9 @@ public sealed class RegressionSeedSpecs
     // A simulated replica summed a hot counter without waiting for the writes of an edge.
     [InlineData("599823174:FullySharded,SingleReplica,ShardByValue,HotCounter,GuardedShards,Edges,Snapshots,Trim,Purge,Join,Drain,FilterChanges,Partitions,"
         + "Stalls,Crashes,ReadErrors,Swarm")]
+    // A repaired edge rebuilt a rejected write from its log, and a rollback had emptied the quarantine of its hub.
+    [InlineData("652951703:FullySharded,GuardedShards,Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,Crashes,Corruption,DiskRollback,"
+        + "NodeLoss,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

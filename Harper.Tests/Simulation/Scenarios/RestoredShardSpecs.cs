@@ -1,3 +1,4 @@
+using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Residency;
@@ -157,6 +158,32 @@ public sealed class RestoredShardSpecs
         _cluster.Until("the edge has the row of the replicas", () => RowOn(edge) == "x=1");
 
         string RowOn(SimulatedNode node) => RowText.Of(RowText.Stored(node, FullyShardedWorkload.Table, key));
+    });
+
+    [Fact]
+    public void A_repaired_edge_should_not_keep_a_write_whose_rejection_its_hub_has_forgotten() => Run(Feature.Edges | Feature.GuardedShards, () =>
+    {
+        var (workload, edge) = (_cluster.Get<FullyShardedWorkload>(), Nodes.Find(node => node.Role == NodeRole.Edge)!);
+        var (hubs, key) = (_cluster.Cores.FindAll(edge.Hubs.Contains), KeyCodec.FromNumber(100));
+        workload.WriteNow(Nodes[0], [new ClientWrite(key, WriteMode.Put, ("x", 2), ("y", 8))]);
+        Recovery.Run(_cluster);
+        _cluster.Workloads.Remove(workload);
+
+        // The row is not the edge's yet, so the hubs reject the put.
+        workload.WriteNow(edge, [new ClientWrite(key, WriteMode.Put, ("x", 1))]);
+        Recovery.Run(_cluster);
+        workload.WriteNow(Nodes[0], [new ClientWrite(key, WriteMode.Patch, ("x", 9))]);
+        Purge();
+        Assert.Contains(hubs, hub => hub.Engine.Counts.QuarantinedTransactions > 0);
+        foreach (var hub in hubs) hub.Commit(new CommitRequest.ClearQuarantine(Version: null));
+
+        // Each repair loses another block of rows.
+        for (var repair = 0; repair < 8; repair++)
+        {
+            _cluster.Restart(edge, () => edge.Corrupt(crashes: false));
+            Recovery.Run(_cluster);
+            Assert.Equal("x=9 y=8", RowText.Of(RowText.Stored(edge, FullyShardedWorkload.Table, key)));
+        }
     });
 
     private void Run(Feature features, Action script) => Run(features, """{"copies":2}""", script);

@@ -255,15 +255,20 @@ internal static class EdgeResolution
         return true;
     }
 
+    /// <summary>The row that a change meets. That of a sharded table includes what its replicas have.</summary>
+    public static Row? RowBefore(CommitGroup group, TableState table, in Change change, EdgeLoan? lent)
+    {
+        var own = group.Find(table, change.Key).Current is { IsGoneHere: false } current ? current : null;
+        return lent?.With(change, own, table.Expiry) ?? own;
+    }
+
     /// <summary>Judges the changes of one row together, and returns all of them or none.</summary>
     private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes, EdgeLoan? lent, bool isRow = false)
     {
         var (first, isEdge) = (changes[0].Change, filter.Edge == group.State.Self);
         if (TableChanges.FindOrMake(group, first.Table) is not { } table || !table.Definition.Allows(TableFeature.RowFilter)) return [];
         if (filter.ConditionOf(first.Table, isEdge) is not { } condition) return changes;
-        var before = group.Find(table, first.Key).Current is { IsGoneHere: false } current ? current : null;
-
-        before = lent?.With(first, before, table.Expiry) ?? before;
+        var before = RowBefore(group, table, first, lent);
         if (SpreadFilter.Applies(table.Definition) && first.Kind != ChangeKind.Message)
         {
             // An edge may hear of the delete of a row that it has lost before.

@@ -2,6 +2,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
+using Harper.Core.Records;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Edges;
@@ -57,19 +58,23 @@ internal static class PurgedEdgeRows
 
     /// <summary>
     /// A repaired edge repeats old writes from its log. Those to a fully sharded table that are settled were either delivered or refused for good, and a
-    /// hub cannot tell from its own rows what has become of them (rule 47).
+    /// hub cannot tell from its own rows what has become of them (rule 47). If the replicas lack such a write, the edge must lose it too.
     /// </summary>
     private static void RemoveSettled(CommitGroup group, CommitRequest.FilteredRows request, List<CopiedChange> changes)
     {
         var first = changes[0].Change;
         if (group.Positions.Missing is not null || group.State.FindRows(first.Table) is not { } table) return;
         var settled = changes.FindAll(copied => copied.Stamp.Origin == request.Via && table.Rules.IsSettledElsewhere(group, table, copied.Stamp));
+        changes.RemoveAll(each => settled.Exists(copied => copied.Stamp == each.Stamp));
+
+        // A hub looks up the replicas' rows, and refuses writes, only for a table with a sending filter.
+        if (settled.Count == 0 || !request.Filter.Up.ContainsKey(first.Table)) return;
+        var ofReplicas = EdgeResolution.RowBefore(group, table, first, request.Lent);
         foreach (var copied in settled)
         {
-            var wasRefused = RepeatedChanges.IsSetAside(group, copied.Stamp, group.Find(table, first.Key));
-            var isFromLog = request.Sweep is null;
-            if (wasRefused || isFromLog) changes.RemoveAll(each => each.Stamp == copied.Stamp);
-            if (wasRefused) EdgeResolution.LogRefusal(group, copied);
+            var isPurgedDelete = ofReplicas is null && copied.Change.Kind == ChangeKind.Delete;
+            if (!isPurgedDelete && RowMerge.Apply(ofReplicas, copied.Change, copied.Stamp, table.Expiry, keepsAdds: true).Changed)
+                EdgeResolution.LogRefusal(group, copied);
         }
     }
 
