@@ -860,6 +860,9 @@ public sealed class RegressionSeedSpecs
     // A repaired edge rebuilt a rejected write from its log, and a rollback had emptied the quarantine of its hub.
     [InlineData("652951703:FullySharded,GuardedShards,Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Verify,Partitions,Crashes,Corruption,DiskRollback,"
         + "NodeLoss,Swarm")]
+    // A rolled-back edge repeated an old put from its log, to a restored hub that had forgotten the table's purges.
+    [InlineData("786949638:FullySharded,ShardByValue,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Restore,Partitions,Crashes,Corruption,"
+        + "DiskRollback,NodeLoss,CounterRuns,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -186,6 +186,28 @@ public sealed class RestoredShardSpecs
         }
     });
 
+    [Fact]
+    public void A_restored_hub_should_not_accept_the_deleted_rows_in_the_log_of_a_restored_edge() => Run(Feature.Edges, () =>
+    {
+        // The hub's backup does not know the edge, so the hub cannot notice the edge's restore.
+        var (hub, ofHub) = (Nodes[0], Nodes[0].Backup());
+        var edge = _cluster.AddOurs(NodeRole.Edge, [hub]);
+        Recovery.Run(_cluster);
+        WriteAll(edge, WriteMode.Put, ("x", 1));
+        var ofEdge = edge.Backup();
+        WriteAll(edge, WriteMode.Patch, ("y", 1));
+        DeleteAndPurge();
+
+        _cluster.Restart(edge, () => edge.Restore(ofEdge));
+        Assert.Empty(StoredRows());
+        _cluster.Restart(hub, () => hub.Restore(ofHub));
+        Replicas.OnSetBack(hub, isTold: true);
+
+        _cluster.Until("the hub has the edge's copy", () => hub.Engine.Positions.PeerIncarnations.GetValueOrDefault(edge.Self) != Guid.Empty);
+        Assert.All(Keys, key => Assert.Null(RowText.Stored(hub, FullyShardedWorkload.Table, KeyCodec.FromNumber(key))));
+        Assert.Empty(StoredRows());
+    });
+
     private void Run(Feature features, Action script) => Run(features, """{"copies":2}""", script);
 
     private void Run(Feature features, string sharding, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>

@@ -57,14 +57,18 @@ internal static class PurgedEdgeRows
     }
 
     /// <summary>
-    /// A repaired edge repeats old writes from its log. Those to a fully sharded table that are settled were either delivered or refused for good, and a
+    /// A repaired or restored edge repeats old writes from its log. Those to a fully sharded table that are settled were either delivered or refused for good, and a
     /// hub cannot tell from its own rows what has become of them (rule 47). If the replicas lack such a write, the edge must lose it too.
     /// </summary>
     private static void RemoveSettled(CommitGroup group, CommitRequest.FilteredRows request, List<CopiedChange> changes)
     {
         var first = changes[0].Change;
         if (group.Positions.Missing is not null || group.State.FindRows(first.Table) is not { } table) return;
-        var settled = changes.FindAll(copied => copied.Stamp.Origin == request.Via && table.Rules.IsSettledElsewhere(group, table, copied.Stamp));
+
+        // A restored hub does not know at first how far the table is settled, but its copy has told it how far the database is.
+        var repeatedUpTo = table.Rules.HasEveryKey ? 0 : Math.Min(request.SourceDamagedUpTo, group.Positions.Settled.GetValueOrDefault(request.Via).Through);
+        var settled = changes.FindAll(copied =>
+            copied.Stamp.Origin == request.Via && (copied.Stamp.Version <= repeatedUpTo || table.Rules.IsSettledElsewhere(group, table, copied.Stamp)));
         changes.RemoveAll(each => settled.Exists(copied => copied.Stamp == each.Stamp));
 
         // A hub looks up the replicas' rows, and refuses writes, only for a table with a sending filter.
