@@ -863,6 +863,8 @@ public sealed class RegressionSeedSpecs
     // A rolled-back edge repeated an old put from its log, to a restored hub that had forgotten the table's purges.
     [InlineData("786949638:FullySharded,ShardByValue,Edges,Snapshots,SmallThresholds,Trim,Purge,Verify,Join,Restore,Partitions,Crashes,Corruption,"
         + "DiskRollback,NodeLoss,CounterRuns,Swarm")]
+    // A repaired edge rebuilt its own deleted put below a later patch, and no copy removed it.
+    [InlineData("22718719:Eventual,FullySharded,Edges,SmallThresholds,Trim,Purge,Verify,Drain,Restore,Stalls,Corruption,DiskRollback,NodeLoss,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

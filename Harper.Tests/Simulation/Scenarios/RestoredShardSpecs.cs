@@ -208,6 +208,19 @@ public sealed class RestoredShardSpecs
         Assert.Empty(StoredRows());
     });
 
+    [Fact]
+    public void A_restored_edge_should_not_keep_its_deleted_values_below_a_later_patch() => Run(Feature.Edges, () =>
+    {
+        var edge = Nodes.Find(node => node.Role == NodeRole.Edge)!;
+        WriteAll(edge, WriteMode.Put, ("x", 1), ("y", 1));
+        var backup = edge.Backup();
+        DeleteAndPurge();
+        WriteAll(Nodes[0], WriteMode.Patch, ("x", 3));
+
+        _cluster.Restart(edge, () => edge.Restore(backup));
+        Assert.Equal(["x=3"], StoredRows());
+    });
+
     private void Run(Feature features, Action script) => Run(features, """{"copies":2}""", script);
 
     private void Run(Feature features, string sharding, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>

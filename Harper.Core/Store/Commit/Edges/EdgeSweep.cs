@@ -115,6 +115,14 @@ internal static class EdgeSweep
         return sweep.IsDeferred(new Stamp(lostUpTo, self));
     }
 
+    /// <summary>The version up to which all of this edge's writes to a row have reached the hub. 0: it may have kept some to itself.</summary>
+    public static double AllWritesSentUpTo(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep, Row row)
+    {
+        var table = sweep.Range.Table;
+        var sendsAll = sweep.IsGiven && !request.Filter.Up.ContainsKey(table) && !request.Withheld.Allows(table);
+        return sendsAll && !HasWriteBelowLostOnes(group, request, row, receipt: 0) ? ReceivedByHubUpTo(group, request, sweep) : 0;
+    }
+
     /// <summary>
     /// The private tombstone of a row that the edge has given away protects it from a lagging hub (rule 49). A hub whose vector covers that write, but whose
     /// row lacks it, does not lag: the write was lost in a rollback, and the edge cannot send it again. The tombstone would keep the row out forever.
@@ -178,18 +186,24 @@ internal static class EdgeSweep
         bool IsWithin(RecordKey key) => !(range.After?.CompareTo(key) >= 0) && !(range.UpTo?.CompareTo(key) < 0);
     }
 
+    /// <summary>The version up to which the hub has received the writes that this edge has sent.</summary>
+    private static double ReceivedByHubUpTo(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep)
+    {
+        var (positions, self) = (group.Positions, group.State.Self);
+        var upTo = Math.Min(sweep.TakenUpTo, sweep.Vector.GetValueOrDefault(self));
+
+        // After a rollback, the hub's vector comes from lost writes. If the clock was ahead then, it also passes over those that were made since.
+        return PeerMarks.RecoversOwn(positions, self) ? Math.Min(upTo, positions.SetBackAt ?? positions.Confirmed.GetValueOrDefault(request.Via)) : upTo;
+    }
+
     /// <summary>The hub's vector also passes over changes that the edge did not give, and those are nowhere else.</summary>
     private static bool IsKnown(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep, PendingRow pending)
     {
         var (key, row) = (pending.Key, pending.Current!);
         var isGiven = sweep.IsGiven && request.Filter.ConditionOf(sweep.Range.Table, toEdge: false)?.Matches(row) != false;
         var givenTo = Math.Max(GivenMarks.Of(group.State.Store, pending.Table.Id, key), group.Positions.GivenWhole.Of(request.Via, sweep.Range.Table));
-        var own = isGiven ? sweep.TakenUpTo : Math.Min(sweep.TakenUpTo, givenTo);
-
-        // After a rollback, the hub's vector comes from lost writes. If the clock was ahead then, it also passes over those that were made since.
-        if (PeerMarks.RecoversOwn(group.Positions, group.State.Self))
-            own = Math.Min(own, group.Positions.SetBackAt ?? group.Positions.Confirmed.GetValueOrDefault(request.Via));
-        own = Math.Max(Math.Min(own, sweep.Vector.GetValueOrDefault(group.State.Self)), sweep.Receipts.GetValueOrDefault(key));
+        var received = ReceivedByHubUpTo(group, request, sweep);
+        var own = Math.Max(isGiven ? received : Math.Min(received, givenTo), sweep.Receipts.GetValueOrDefault(key));
 
         // No hub will speak again of a row that is another's under the present filter, and what came from some hub is safe there.
         var since = group.Positions.GivenWhole.Of(group.State.Self, sweep.Range.Table);

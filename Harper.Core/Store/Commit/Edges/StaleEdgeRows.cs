@@ -20,6 +20,7 @@ internal static class StaleEdgeRows
         foreach (var copied in copiedRows)
         {
             if (group.Find(table, copied.Key) is not { Current: { IsGoneHere: false } current } row) continue;
+            var ownUpTo = EdgeSweep.AllWritesSentUpTo(group, request, sweep, current);
 
             // A sum cannot be split into changes, and a row with blobs comes in several parts.
             if (current.Adds.Any(add => add.IsSum && !IsCovered(add.Stamp)) || Values.BlobValue.Files(current.Value) is not null) continue;
@@ -29,12 +30,13 @@ internal static class StaleEdgeRows
             group.Replace(row, EdgeResolution.Merged(table, null, [.. changes[false]]));
             group.State.NoteUnlogged(table.Name);
             changed++;
+
+            bool IsCovered(Stamp stamp) => stamp.Origin == group.State.Self
+                ? stamp.Version <= ownUpTo
+                : stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin) && !sweep.MayBeLostByHub(stamp);
         }
 
         return changed;
-
-        bool IsCovered(Stamp stamp) =>
-            stamp.Origin != group.State.Self && stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin) && !sweep.MayBeLostByHub(stamp);
 
         bool IsMissing(Row ofReplicas, CopiedChange own) => RowMerge.Apply(ofReplicas, own.Change, own.Stamp, table.Expiry, keepsAdds: true).Changed;
     }
