@@ -865,6 +865,8 @@ public sealed class RegressionSeedSpecs
         + "DiskRollback,NodeLoss,CounterRuns,Swarm")]
     // A repaired edge rebuilt its own deleted put below a later patch, and no copy removed it.
     [InlineData("22718719:Eventual,FullySharded,Edges,SmallThresholds,Trim,Purge,Verify,Drain,Restore,Stalls,Corruption,DiskRollback,NodeLoss,Swarm")]
+    // The oracle expected a leaf to keep the writes that it had handed to the only replica, whose files were then damaged.
+    [InlineData("280529373:FullySharded,Leaves,Trim,Purge,Partitions,Stalls,Crashes,Corruption,DiskRollback,NodeLoss,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -36,9 +36,7 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     public bool AreAllReplicasRunning => Known.TrueForAll(Nodes.Contains) && Cluster.Cores.TrueForAll(node =>
         (HolderOf(node)?.Table.Routed.Relied ?? []).All(layout => layout.Nodes.All(replica => Nodes.Exists(each => each.Self == replica.Name))));
 
-    /// <summary>A node that is cut off for long makes itself the only replica.</summary>
-    public bool HasLostOnlyReplica => Nodes.Exists(node => Cluster.FileLosses.Contains(node.Self)
-        && HolderOf(node)?.Table.Routed.Relied.Any(layout => layout.Nodes.Length == 1) == true);
+    public bool HasLostOnlyReplica => Nodes.Exists(node => Cluster.FileLosses.Contains(node.Self) && IsOnlyReplica(node));
 
     /// <summary>A node whose disk was rolled back has not begun a new incarnation yet. It serves deleted rows (known limits).</summary>
     public bool HasUnnoticedRollback => _rolledBack is var (node, life) && Nodes.Contains(node) && HolderOf(node)?.Table.Life == life;
@@ -51,6 +49,9 @@ internal sealed class ShardReplicas(SimulatedCluster cluster) : Workload(cluster
     public static bool KeepsRows(SimulatedMember member) => member is SimulatedOriginal or { Role: NodeRole.Edge or NodeRole.Receiver };
 
     public bool KeepsRows(NodeName name) => Cluster.All.Exists(member => member.Self == name && KeepsRows(member));
+
+    /// <summary>A node that is cut off for long makes itself the only replica.</summary>
+    public bool IsOnlyReplica(SimulatedNode node) => HolderOf(node)?.Table.Routed.Relied.Any(layout => layout.Nodes.Length == 1) == true;
 
     public SimulatedHolder? HolderOf(SimulatedNode node)
     {

@@ -67,12 +67,18 @@ internal sealed class NodeFaults(SimulatedCluster cluster) : Workload(cluster)
         node.Skew += RestartMs;
         if (_usualSkews.ContainsKey(node)) _usualSkews[node] += RestartMs;
         var intact = Nodes.FindAll(each => each is { HasLostFiles: false, IsDraining: false, Role: not NodeRole.Edge });
+        var isOnlyReplica = Cluster.Find<ShardReplicas>()?.IsOnlyReplica(node) == true;
         Cluster.Workloads.ForEach(workload => workload.MayHaveLost((table, stamp) =>
             (stamp.Origin == node.Self && MayBeReused(stamp))
+            || (isOnlyReplica && table == FullyShardedWorkload.Table && WasHandedOverByLeaf(stamp))
             || !intact.Exists(each => Has(each, table, stamp) && !MayHaveOnlySum(each, table, stamp) && !MayHaveGap(each, stamp))));
         var last = new Stamp(node.VersionOf(node.Self), node.Self);
         _reusable.Add((last, node.Now));
         _unsent.AddRange(intact.Select(peer => (peer, peer.VersionOf(node.Self), last)));
+
+        // A leaf drops its row once all replicas have it.
+        bool WasHandedOverByLeaf(Stamp stamp) =>
+            stamp.Version <= node.VersionOf(stamp.Origin) && Nodes.Exists(each => each.Self == stamp.Origin && each.Role == NodeRole.Leaf);
 
         // A copy from a rolled-back origin, or its next write, takes a vector past its lost writes, which may still be on this node only.
         bool MayHaveGap(SimulatedNode other, Stamp stamp) => stamp.Origin != node.Self && stamp.Origin != other.Self
