@@ -867,6 +867,9 @@ public sealed class RegressionSeedSpecs
     [InlineData("22718719:Eventual,FullySharded,Edges,SmallThresholds,Trim,Purge,Verify,Drain,Restore,Stalls,Corruption,DiskRollback,NodeLoss,Swarm")]
     // The oracle expected a leaf to keep the writes that it had handed to the only replica, whose files were then damaged.
     [InlineData("280529373:FullySharded,Leaves,Trim,Purge,Partitions,Stalls,Crashes,Corruption,DiskRollback,NodeLoss,Swarm")]
+    // A rolled-back replica merged its deleted increment into a row, while the only nodes that had purged the tombstone were away.
+    [InlineData("509503069:FullySharded,ShardByValue,Edges,DeferredSync,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,FullDisk,ReadErrors,"
+        + "Corruption,DiskRollback,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -221,6 +221,37 @@ public sealed class RestoredShardSpecs
         Assert.Equal(["x=3"], StoredRows());
     });
 
+    [Fact]
+    public void A_restored_replica_should_wait_for_the_nodes_that_may_have_purged_its_rows() => Run(Feature.Restore, """{"copies":2,"by":"x"}""", () =>
+    {
+        var (restored, purgers) = (Nodes[^1], Nodes[..2]);
+        WriteEach(WriteMode.Put, key => [("x", key), ("y", 1)]);
+        var backup = restored.Backup();
+
+        // The rows move, so that some have their tombstones only on the nodes that purge.
+        WriteEach(WriteMode.Patch, key => [("x", key + 100)]);
+        WriteAll(Nodes[0], WriteMode.Delete);
+        Purge(purgers);
+        WriteEach(WriteMode.Patch, key => [("x", key + 200)]);
+
+        purgers.ForEach(_cluster.Isolate);
+        _cluster.Restart(restored, () => restored.Restore(backup));
+        Replicas.OnSetBack(restored, isTold: true);
+        _cluster.Pass(5 * SimulatedCluster.Second);
+        var ofPeer = Keys.Select(key => RowText.Of(RowText.Stored(Nodes[2], FullyShardedWorkload.Table, KeyCodec.FromNumber(key))));
+        Assert.DoesNotContain(ofPeer, row => row.Contains("y=1", StringComparison.Ordinal));
+
+        // The oracle now allows a deleted value only with its alarm.
+        _cluster.Heal();
+        Recovery.Run(_cluster);
+
+        void WriteEach(WriteMode mode, Func<int, (string, int)[]> values)
+        {
+            _cluster.Get<FullyShardedWorkload>().WriteNow(Nodes[0], [.. Keys.Select(key => ClientWrite.Of(key, mode, values(key)))]);
+            Recovery.Run(_cluster);
+        }
+    });
+
     private void Run(Feature features, Action script) => Run(features, """{"copies":2}""", script);
 
     private void Run(Feature features, string sharding, Action script) => Scenario.Run(Feature.FullySharded | Feature.Purge | features, 1, (_, cluster) =>
@@ -262,12 +293,12 @@ public sealed class RestoredShardSpecs
         Assert.All(Nodes, node => Assert.DoesNotContain(Keys, key => RowText.Stored(node, FullyShardedWorkload.Table, KeyCodec.FromNumber(key)) is not null));
     }
 
-    private void Purge()
+    private void Purge(List<SimulatedNode>? nodes = null)
     {
         for (var round = 0; round < 4; round++)
         {
             _cluster.Pass(100 * SimulatedCluster.Second);
-            Nodes.ForEach(node => OperatorSteps.Purge(_cluster, node));
+            (nodes ?? Nodes).ForEach(node => OperatorSteps.Purge(_cluster, node));
         }
     }
 

@@ -50,6 +50,10 @@ internal sealed class DeletedRows(TableRouting routing, List<RoutedHeader> witne
 
     public bool IsPartlySettled(Row row) => row.Stamps.Any(stamp => stamp.Version <= purgedTo);
 
+    /// <summary>Whether the row may have been deleted although no witness knows of that, because only nodes that are away had its tombstone.</summary>
+    public bool MayBePurgedByOthers(RecordKey key, Row row, double now) =>
+        !ProvesMissedDelete(key, row) && row.Stamps.Any(stamp => stamp.Version > purgedTo && stamp.Version <= now - RoutedKeeper.SettleMarginMs);
+
     /// <summary>
     /// A key that is patched after its delete has a row again, in which the deleted values must not show. Returns a tombstone just after the last
     /// settled change that the other nodes lack, or null if they lack none.

@@ -49,6 +49,10 @@ internal sealed partial class SlowPath
 
     private async Task ApplyAsync(DeletedRows judge, List<Item> suspects, ExpiryRule expiry, Action<RecordKey, NodeName> onAway)
     {
+        var postponed = AreAllPresent ? [] : suspects.FindAll(item => judge.MayBePurgedByOthers(item.Key, item.Own!, routed.Table.Now));
+        postponed.ForEach(item => Postpone(item, onAway));
+        suspects = [.. suspects.Except(postponed)];
+
         var deleted = suspects.FindAll(item => item.Prints.Count == 0 && judge.WasDeleted(item.Key, item.Own!));
         var unclear = suspects.Except(deleted).Where(item => judge.IsPartlySettled(item.Own!) || IsInDoubt(item)).ToList();
         var elsewhere = await FetchFromAllAsync(unclear, expiry).ConfigureAwait(false);
