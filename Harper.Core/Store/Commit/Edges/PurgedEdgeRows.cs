@@ -57,8 +57,8 @@ internal static class PurgedEdgeRows
     }
 
     /// <summary>
-    /// A repaired or restored edge repeats old writes from its log. Those to a fully sharded table that are settled were either delivered or refused for good, and a
-    /// hub cannot tell from its own rows what has become of them (rule 47). If the replicas lack such a write, the edge must lose it too.
+    /// A repaired or restored edge repeats old writes from its log. Those to a fully sharded table that are settled were either delivered or
+    /// refused for good, and a hub cannot tell from its own rows what has become of them (rule 47). If the replicas lack one, the edge must lose it too.
     /// </summary>
     private static void RemoveSettled(CommitGroup group, CommitRequest.FilteredRows request, List<CopiedChange> changes)
     {
