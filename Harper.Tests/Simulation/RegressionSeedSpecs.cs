@@ -870,6 +870,9 @@ public sealed class RegressionSeedSpecs
     // A rolled-back replica merged its deleted increment into a row, while the only nodes that had purged the tombstone were away.
     [InlineData("509503069:FullySharded,ShardByValue,Edges,DeferredSync,SmallThresholds,Trim,Purge,Resync,Restore,Partitions,Crashes,FullDisk,ReadErrors,"
         + "Corruption,DiskRollback,Swarm")]
+    // A restored edge overwrote the filter's attribute in a deleted row, and its hub mistook the older values for withheld ones.
+    [InlineData("71813756:Ddl,FullySharded,ShardByValue,HotCounter,Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Drain,Restore,FilterChanges,"
+        + "Partitions,Crashes,FullDisk,DiskRollback,LocalQuorum,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

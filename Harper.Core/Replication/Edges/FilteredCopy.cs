@@ -21,6 +21,9 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
     /// <summary>The peer, if it takes a copy of all tables. A hub does so to recover its own lost writes (rule 16).</summary>
     public NodeName? FullCopyFor { get; init; }
 
+    /// <summary>An edge fills this from its log, before the copy reads the rows.</summary>
+    public ReleasedRows Released { get; } = new(filter);
+
     public ICopiedRows Over(ICopiedRows rows, IReadView view) => new Sifted(this, rows, view);
 
     /// <param name="place">Where the chunk began.</param>
@@ -161,6 +164,14 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
     private sealed class Sifted(FilteredCopy copy, ICopiedRows rows, IReadView view) : ICopiedRows
     {
         public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes)
+        {
+            var countBefore = changes.Count;
+            var bytes = AddChanges(table, key, row, changes);
+            if (changes.Count > countBefore && copy.Released.MarkerOf(table.Name, key) is { } marker) changes.Add(marker);
+            return bytes;
+        }
+
+        private long AddChanges(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes)
         {
             if (copy.HasUnsafeName(table)) return 0;
             if (!copy.Limits(table) || copy.Passes(table, row)) return rows.Add(table, key, row, changes);

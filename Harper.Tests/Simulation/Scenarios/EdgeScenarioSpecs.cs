@@ -111,6 +111,44 @@ public sealed class EdgeScenarioSpecs
             ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
         });
 
+    [Theory]
+    [InlineData(true, "", 1)]
+    [InlineData(false, "1", 0)]
+    public void A_restored_edge_should_bring_back_the_values_that_it_had_withheld_but_not_deleted_ones(bool wasSent, string expected, int quarantined) =>
+        Scenario.Run(Feature.Edges | Feature.Purge | Feature.Restore, 4, (history, cluster) =>
+        {
+            var (hub, edge) = (cluster.Nodes[0], cluster.Nodes[^1]);
+            var ledger = new RowLedger(new("stock"));
+            var store = cluster.Get<EdgeWorkload>().FiltersOf(edge)[^1][0];
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, wasSent ? store : EdgeWorkload.Stores), ("y", 1));
+            ledger.Send(edge, [put]);
+            cluster.Pass(3000);
+            var backup = edge.Backup();
+            if (wasSent) ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
+            ledger.Send(edge, [ClientWrite.Of(2, WriteMode.Put, (EdgeWorkload.Column, store))]);
+            cluster.Pass(3000);
+            ledger.Send(hub, [ClientWrite.Of(2, WriteMode.Delete)]);
+            for (var round = 0; round < 4; round++)
+            {
+                cluster.Pass(100 * SimulatedCluster.Second);
+                cluster.Nodes.ForEach(node => OperatorSteps.Purge(cluster, node));
+            }
+
+            Assert.Null(RowText.Stored(hub, ledger.Table, put.Key));
+            cluster.Isolate(edge);
+            cluster.Restart(edge, () => edge.Restore(backup));
+            ledger.Send(edge, [ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, store))]);
+            cluster.Pass(3000);
+            cluster.Heal();
+            cluster.Pass(60 * SimulatedCluster.Second);
+
+            Assert.All([hub, edge], node => Assert.Equal(expected, RowText.ValueOf(RowText.Of(RowText.Stored(node, ledger.Table, put.Key)), "y") ?? ""));
+            Assert.Equal(quarantined, edge.Hubs.Cast<SimulatedNode>().Max(node => node.Engine.Counts.QuarantinedTransactions));
+
+            // The workload's own oracle does not know this row.
+            ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
+        });
+
     /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>
     [Fact]
     public void An_edge_that_has_missed_a_delete_should_not_bring_its_row_back_through_a_repaired_hub() =>

@@ -131,10 +131,12 @@ internal static class EdgeResolution
             while (end < changes.Length && changes[end] is { Leaves: false, Copied.Change: var next } && next.Key == change.Key && next.Table == change.Table)
                 end++;
             List<CopiedChange> ofRow = [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))];
+            var released = filter.Edge == group.State.Self ? null : ReleasedRows.RemoveMarker(ofRow);
             var watermarks = ofRow.FindAll(CounterWatermarks.IsWatermark);
-            if (ofRow.RemoveAll(CounterWatermarks.IsWatermark) == end - first) continue;
+            ofRow.RemoveAll(CounterWatermarks.IsWatermark);
+            if (ofRow.Count == 0) continue;
             var taken = Taken(group, filter, request.Via, ofRow, request.Lent, isRow: true);
-            if (filter.Edge != group.State.Self) PurgedEdgeRows.LeaveOut(group, request, taken);
+            if (filter.Edge != group.State.Self) PurgedEdgeRows.LeaveOut(group, request, taken, released);
             else if (PurgedEdgeRows.WaitsForHub(group, request.Via, taken) || DefersWholeRow(group, request, taken)) continue;
             var summed = filter.Edge == group.State.Self && taken.Count > 0 && IsOfSpreadTable(group, change) ? CopiedSums.United(group, taken) : null;
             LateWrites.QuarantineReplaced(group, filter, taken);

@@ -10,7 +10,7 @@ namespace Harper.Core.Edges;
 /// <summary>Keeps a copy between an edge and its hub from bringing back a row that the receiver has deleted and purged, or may have (rules 22, 50).</summary>
 internal static class PurgedEdgeRows
 {
-    private const string DeletedOrWithheld = "a restored edge had this row, which was either deleted or not sent under its former filter";
+    private const string DeletedOrWithheld = "a restored edge had this row, which was either deleted or not sent under its filter";
 
     /// <summary>
     /// Whether an edge skips a row that a restored or repaired hub has from before the edge's purges. Such a row was probably deleted, but the edge may
@@ -35,7 +35,8 @@ internal static class PurgedEdgeRows
 
     /// <summary>Removes from an edge's copy what this hub has purged.</summary>
     /// <param name="changes">The changes of one row.</param>
-    public static void LeaveOut(CommitGroup group, CommitRequest.FilteredRows request, List<CopiedChange> changes)
+    /// <param name="released">Names the write before which the edge had withheld the row. Null: unknown.</param>
+    public static void LeaveOut(CommitGroup group, CommitRequest.FilteredRows request, List<CopiedChange> changes, CopiedChange? released)
     {
         var (positions, edge) = (group.Positions, request.Via);
         if (changes.Count == 0 || positions.Copy is not { Purges: { } purges } copy || copy.Source != edge) return;
@@ -47,12 +48,11 @@ internal static class PurgedEdgeRows
             || PurgeState.LacksPurged(positions, positions.Through.SetItem(group.State.Self, copy.Vector.GetValueOrDefault(group.State.Self)));
 
         // A resync also replays the log of an edge that was once restored, including writes to rows that were deleted since.
-        isStale |= copy.IsResync && request.Sweep is null;
-        if (copy.IsResync && !isStale) return;
+        isStale |= copy.IsResync;
 
         // An edge's rows may be older than any purge here, whatever its vector says.
         var purged = PurgedRows.In(group, edge, copy with { Purges = purges with { IsStale = true } }, compared: null);
-        if (purged is not null) RemovePurged(group, request.Filter, changes, purged, isStale);
+        if (purged is not null) RemovePurged(group, request.Filter, changes, purged, isStale, released);
         RepairedRows.QuarantineOnHub(group, request, changes, purged);
     }
 
@@ -82,7 +82,7 @@ internal static class PurgedEdgeRows
         }
     }
 
-    private static void RemovePurged(CommitGroup group, RowFilter filter, List<CopiedChange> changes, PurgedRows purged, bool isStale)
+    private static void RemovePurged(CommitGroup group, RowFilter filter, List<CopiedChange> changes, PurgedRows purged, bool isStale, CopiedChange? released)
     {
         var (first, edge) = (changes[0].Change, filter.Edge);
         var row = group.Find(group.State.FindRows(first.Table)!, first.Key);
@@ -94,11 +94,15 @@ internal static class PurgedEdgeRows
         var isSameFilter = group.Positions.Taken.GetValueOrDefault(edge, TableFilter.All).Allows(first.Table);
         if (old.Count < changes.Count)
         {
-            // The edge has written to the row since its rollback. The older writes were sent if they had matched the filter by themselves.
-            // So were those to a row from a hub, unless the edge sends less than it receives or had moved the row out.
-            var standing = filter.ConditionOf(first.Table, toEdge: false)?.StandingOf(EdgeResolution.Merged(row.Table, null, old)) ?? Standing.Own;
+            // The edge has written to the row since its rollback. Older writes that it has only just released were never here.
+            if (!isSameFilter || (released is { } marker && !purged.WouldResurrect(row, marker))) return;
+
+            // The older writes were sent if they had matched the filter by themselves. So were those to a row from a hub, unless the edge
+            // sends less than it receives or had moved the row out.
+            var condition = filter.ConditionOf(first.Table, toEdge: false);
+            var standing = condition?.StandingOf(EdgeResolution.Merged(row.Table, null, old)) ?? Standing.Own;
             var wereSent = standing == Standing.Own || (standing == Standing.Unknown && cameFromHub && !filter.SendsLess(first.Table));
-            if (!isSameFilter || !wereSent) return;
+            foreach (var copied in wereSent ? [] : old) QuarantineResolution.SetDoubtedAside(group, copied, edge, DeletedOrWithheld);
             changes.RemoveAll(copied => purged.WouldResurrect(row, copied));
 
             // The edge must lose those writes too.

@@ -244,7 +244,8 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         _givenAfter = stretch.Transactions.IsEmpty || stretch.ReadThrough >= plan.StartPosition ? null : stretch.ReadThrough;
 
         var (atPeerAfter, atPeerUpTo) = plan.Then.OwnAtPeer;
-        var unsent = _filtered!.GivenAway(view, stretch, plan.Filter).Where(each => each.Stamp.Version <= atPeerAfter || each.Stamp.Version > atPeerUpTo);
+        _filtered!.Released.Read(stretch);
+        var unsent = _filtered.GivenAway(view, stretch, plan.Filter).Where(each => each.Stamp.Version <= atPeerAfter || each.Stamp.Version > atPeerUpTo);
         AppendOneByOne(view, unsent);
         _changes.Flush(Output.Messages);
         return true;
