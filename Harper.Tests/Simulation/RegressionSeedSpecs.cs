@@ -873,6 +873,8 @@ public sealed class RegressionSeedSpecs
     // A restored edge overwrote the filter's attribute in a deleted row, and its hub mistook the older values for withheld ones.
     [InlineData("71813756:Ddl,FullySharded,ShardByValue,HotCounter,Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Drain,Restore,FilterChanges,"
         + "Partitions,Crashes,FullDisk,DiskRollback,LocalQuorum,RaftLogs,Swarm")]
+    // A restored hub took a row that its edge had just released, and then removed its withheld put, which the next copy's vector passed over.
+    [InlineData("998339823:Ddl,Edges,DeferredSync,SmallThresholds,Trim,Restore,FilterChanges,ClockJumps,WithheldWrites,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -109,9 +109,11 @@ public sealed class SeedSpecs
     [InlineData(FilterChanges)]
     public void Edges_should_have_exactly_their_rows(Feature more) => Check(Feature.Edges | Faults | Purge | more, 10, EdgeHasRows, HubRefusedWrite);
 
-    [Fact]
-    public void Edges_should_lose_no_write_that_they_withhold() =>
-        Check(Feature.Edges | WithheldWrites | Faults | Purge, 6, WriteStayedOnEdge, WithheldWriteSent);
+    [Theory]
+    [InlineData(None)]
+    [InlineData(Feature.Restore | DiskRollback)]
+    public void Edges_should_lose_no_write_that_they_withhold(Feature more) =>
+        Check(Feature.Edges | WithheldWrites | Faults | Purge | more, 6, WriteStayedOnEdge, WithheldWriteSent);
 
     [Fact]
     public void Harper_nodes_should_have_every_write() => Check(

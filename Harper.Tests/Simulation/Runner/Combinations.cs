@@ -41,7 +41,8 @@ internal static class Combinations
         Apart(SingleReplica, NodeLoss | OlderFiles),
         Apart(OldRelease, DiskRollback),
         Apart(Feature.Messages, Copies | DataLoss | ColdStart | TableFilters | FilterChanges),
-        Apart(EventualDdl | WithheldWrites, DataLoss | Drain),
+        Apart(EventualDdl, DataLoss | Drain),
+        Apart(WithheldWrites, Corruption | NodeLoss | AsyncDurability | Drain),
         Apart(RecreatedTables | Expiry, ClockJumps),
 
         // The scripted Harper nodes implement only a part of Harper.

@@ -149,6 +149,51 @@ public sealed class EdgeScenarioSpecs
             ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restored_hub_should_keep_a_withheld_row_that_its_edge_has_released_during_the_recovery(bool isSettled) =>
+        Scenario.Run(Feature.Edges | Feature.Purge | Feature.Restore, 4, (_, cluster) =>
+        {
+            var (hub, edge) = (cluster.Nodes[0], cluster.Nodes[^1]);
+            var ledger = new RowLedger(new("stock"));
+            var store = cluster.Get<EdgeWorkload>().FiltersOf(edge)[^1][0];
+            var put = ClientWrite.Of(1, WriteMode.Put, ("y", 1));
+            ledger.Send(edge, [put]);
+            ledger.Send(edge, [ClientWrite.Of(2, WriteMode.Put, (EdgeWorkload.Column, store))]);
+            cluster.Pass(3000);
+            ledger.Send(hub, [ClientWrite.Of(2, WriteMode.Delete)]);
+            for (var round = 0; round < 4; round++)
+            {
+                cluster.Pass(100 * SimulatedCluster.Second);
+                if (isSettled) cluster.Nodes.ForEach(node => OperatorSteps.Purge(cluster, node));
+            }
+
+            var backup = hub.Backup();
+            cluster.Isolate(hub);
+            cluster.Isolate(edge);
+            cluster.Restart(hub, () => hub.Restore(backup));
+            ledger.Send(edge, [ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, store))]);
+            cluster.Mend(hub, edge);
+            cluster.Mend(edge, hub);
+            cluster.Until("the hub has the row", () => RowText.Stored(hub, ledger.Table, put.Key) is { Alive: true });
+            cluster.Pass(30 * SimulatedCluster.Second);
+            foreach (var peer in cluster.Cores.Where(peer => peer != hub))
+            {
+                cluster.Mend(hub, peer);
+                cluster.Mend(peer, hub);
+            }
+
+            cluster.Pass(60 * SimulatedCluster.Second);
+            cluster.Heal();
+            cluster.Pass(60 * SimulatedCluster.Second);
+
+            Assert.All(cluster.Cores.Append(edge), node => Assert.Null(ledger.FindDifference(node)));
+
+            // The workload's own oracle does not know this row.
+            ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
+        });
+
     /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>
     [Fact]
     public void An_edge_that_has_missed_a_delete_should_not_bring_its_row_back_through_a_repaired_hub() =>

@@ -26,15 +26,41 @@ internal sealed class WithheldWriteWorkload(SimulatedCluster cluster) : Workload
     /// <summary>For each key, the number of writes so far.</summary>
     private readonly List<int> _writes = [];
 
+    /// <summary>The next node that stops comes back with older files.</summary>
+    private bool _isLosingFiles;
+
     public override IEnumerable<StepSource> Steps => [new(StepKind.WriteWithheld, 60, Write)];
 
     public override void CreateTables(SimulatedNode first) => first.Commit(Creation(Table));
+
+    public override void MayHaveLost(Func<TableName, Stamp, bool> isAtRisk)
+    {
+        _isLosingFiles = true;
+        foreach (var entry in _acknowledged.Where(entry => entry.Node.Role != NodeRole.Edge))
+            entry.IsInDoubt |= !entry.IsReplicated && isAtRisk(Table, entry.Stamp);
+    }
+
+    /// <summary>A vector also passes over withheld writes, so only the rows and quarantines tell whether a copy of an edge's write is left.</summary>
+    public override void Stopped(SimulatedNode node)
+    {
+        if (!_isLosingFiles) return;
+        _isLosingFiles = false;
+        var intact = Nodes.FindAll(each => each is { HasLostFiles: false, Role: not NodeRole.Edge });
+        var quarantined = QuarantineOf(intact);
+        foreach (var entry in _acknowledged.Where(entry => entry.Node.Role == NodeRole.Edge))
+        {
+            var isInRow = intact.Append(entry.Node).Any(each => Shows(RowOf(each, entry), entry));
+            entry.IsInDoubt |= !isInRow && !quarantined.Exists(transaction => Contains(transaction, entry));
+        }
+    }
+
+    public override void Recovered() => _acknowledged.ForEach(entry => entry.IsReplicated = true);
 
     public override string? FindDifference()
     {
         var whole = Nodes.FindAll(node => node.Role != NodeRole.Edge);
         if (RowText.FindUnequal(whole, Table, DigestForm.Values) is { } unequal) return unequal;
-        var quarantined = Nodes.SelectMany(node => node.Engine.ReadQuarantine(int.MaxValue)).Select(entry => entry.Transaction).ToList();
+        var quarantined = QuarantineOf(Nodes);
         foreach (var entry in _acknowledged.Where(entry => !IsReplaced(entry)))
         {
             var onHubs = RowOf(whole[0], entry);
@@ -48,7 +74,7 @@ internal sealed class WithheldWriteWorkload(SimulatedCluster cluster) : Workload
             {
                 Cluster.Reach(Branch.WriteStayedOnEdge);
             }
-            else if (entry.Node.Role != NodeRole.Edge || !quarantined.Exists(transaction => Contains(transaction, entry)))
+            else if (!entry.IsInDoubt && (entry.Node.Role != NodeRole.Edge || !quarantined.Exists(transaction => Contains(transaction, entry))))
             {
                 return $"An acknowledged write to {Table} is lost\n{entry} is neither in ({onHubs}) nor in ({RowOf(entry.Node, entry)})";
             }
@@ -56,6 +82,9 @@ internal sealed class WithheldWriteWorkload(SimulatedCluster cluster) : Workload
 
         return null;
     }
+
+    private static List<Transaction> QuarantineOf(List<SimulatedNode> nodes) =>
+        [.. nodes.SelectMany(node => node.Engine.ReadQuarantine(int.MaxValue)).Select(entry => entry.Transaction)];
 
     private static string RowOf(SimulatedNode node, Entry entry) => RowText.Of(RowText.Stored(node, Table, entry.Write.Key));
 
@@ -122,6 +151,10 @@ internal sealed class WithheldWriteWorkload(SimulatedCluster cluster) : Workload
 
     private sealed record Entry(SimulatedNode Node, ClientWrite Write, Stamp Stamp, bool WasWithheld)
     {
+        public bool IsInDoubt { get; set; }
+
+        public bool IsReplicated { get; set; }
+
         public override string ToString() => $"{Write} {ReplicationTrace.Text(Stamp)}";
     }
 }

@@ -36,6 +36,20 @@ internal static class LateWrites
         return (awaitsCopy || mayBeEdge) && HasExactWatermarks(group, row);
     }
 
+    /// <summary>
+    /// Whether this hub has received a write of its edge only together with a later one, which made the row match the sending filter.
+    /// A peer that lacks the later write has never had the earlier one, although its vector covers it (rule 22).
+    /// </summary>
+    /// <param name="peerHasUpTo">The edge's version in the peer's vector.</param>
+    public static bool WasReleasedAfter(CommitGroup group, PendingRow row, Stamp stamp, double peerHasUpTo)
+    {
+        var (edge, table) = (stamp.Origin, row.Table);
+        if (group.Positions.FilterOfEdge(edge)?.ConditionOf(table.Name, toEdge: false) is not { } sent) return false;
+        if (row.Current is not { } current || !group.Receipts.Has(stamp, row)) return false;
+        var isLater = RowChanges.Of(table.Name, row.Key, current).ToLookup(each => each.Stamp.Origin == edge && each.Stamp.Version > peerHasUpTo);
+        return isLater.Contains(true) && !sent.Matches(EdgeResolution.Merged(table, null, [.. isLater[false]]));
+    }
+
     /// <summary>Whether another node forwards a change of this hub's edge out of order, and the edge may have withheld it.</summary>
     public static bool IsRelayed(CommitGroup group, PendingRow row, CommitRequest.Remote? request) =>
         request is { FromOriginal: false, Previous: RemoteResolution.Unordered } && IsFilteredEdge(group, row, request.Transaction.Stamp.Origin);

@@ -130,7 +130,8 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
         if (Agreement.AgreedOrigin.Is(current.Latest.Origin)) return;
         var (known, changes) = (VectorOf(table.Name), RowChanges.Of(table.Name, row.Key, current));
         var completeFrom = copy.Purges?.CompleteFrom(table.Name) ?? 0;
-        var kept = changes.RemoveAll(each => each.Stamp.Version >= completeFrom && each.Stamp.Version < before && Covers(known, each.Stamp));
+        var kept = changes.RemoveAll(each => each.Stamp.Version >= completeFrom && each.Stamp.Version < before && Covers(known, each.Stamp)
+            && !Edges.LateWrites.WasReleasedAfter(group, row, each.Stamp, copy.Vector.GetValueOrDefault(each.Stamp.Origin)));
         if (kept.Length == changes.Length) return;
         group.Replace(row, kept.Aggregate((Row?)null, (rest, each) => RowMerge.Apply(rest, each.Change, each.Stamp, table.Expiry).Row));
         group.State.NoteUnlogged(table.Name);
