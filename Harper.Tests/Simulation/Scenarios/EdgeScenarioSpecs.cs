@@ -150,15 +150,16 @@ public sealed class EdgeScenarioSpecs
         });
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_restored_hub_should_keep_a_withheld_row_that_its_edge_has_released_during_the_recovery(bool isSettled) =>
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_restored_hub_should_keep_a_withheld_row_that_its_edge_has_released_during_the_recovery(bool isSettled, bool changesFilter) =>
         Scenario.Run(Feature.Edges | Feature.Purge | Feature.Restore, 4, (_, cluster) =>
         {
             var (hub, edge) = (cluster.Nodes[0], cluster.Nodes[^1]);
             var ledger = new RowLedger(new("stock"));
             var store = cluster.Get<EdgeWorkload>().FiltersOf(edge)[^1][0];
-            var put = ClientWrite.Of(1, WriteMode.Put, ("y", 1));
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, EdgeWorkload.Stores), ("y", 1));
             ledger.Send(edge, [put]);
             ledger.Send(edge, [ClientWrite.Of(2, WriteMode.Put, (EdgeWorkload.Column, store))]);
             cluster.Pass(3000);
@@ -173,7 +174,8 @@ public sealed class EdgeScenarioSpecs
             cluster.Isolate(hub);
             cluster.Isolate(edge);
             cluster.Restart(hub, () => hub.Restore(backup));
-            ledger.Send(edge, [ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, store))]);
+            if (changesFilter) cluster.Get<EdgeWorkload>().SetFilter(edge, [store, EdgeWorkload.Stores]);
+            else ledger.Send(edge, [ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, store))]);
             cluster.Mend(hub, edge);
             cluster.Mend(edge, hub);
             cluster.Until("the hub has the row", () => RowText.Stored(hub, ledger.Table, put.Key) is { Alive: true });

@@ -120,7 +120,7 @@ internal sealed class EdgeWorkload : Workload
         foreach (var hub in edge.Hubs) edge.Commit(new CommitRequest.Positions([new PositionUpdate.FiltersRows(hub.Self, edge.Filter)]));
     }
 
-    private void SetFilter(SimulatedNode edge, int[] stores)
+    public void SetFilter(SimulatedNode edge, int[] stores)
     {
         _stores[edge].Add(stores);
         var condition = new RowCondition(Column, stores.Select(store => $"{store}"));
