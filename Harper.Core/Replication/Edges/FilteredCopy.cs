@@ -167,7 +167,7 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         {
             var countBefore = changes.Count;
             var bytes = AddChanges(table, key, row, changes);
-            if (changes.Count > countBefore && copy.Released.MarkerOf(table.Name, key) is { } marker) changes.Add(marker);
+            if (changes.Count > countBefore && copy.Released.MarkerOf(table.Name, key, row) is { } marker) changes.Add(marker);
             return bytes;
         }
 

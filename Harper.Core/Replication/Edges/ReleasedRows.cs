@@ -45,7 +45,12 @@ internal sealed class ReleasedRows(RowFilter filter)
     }
 
     /// <summary>Null: the log does not show that the row was withheld.</summary>
-    public CopiedChange? MarkerOf(TableName table, RecordKey key) => _firstMoves.GetValueOrDefault((table, key)) is { } released
-        ? new CopiedChange(new Change(table, CopyWalk.Owned(key), ChangeKind.Patch, EncodedRecord.Empty), released)
-        : null;
+    public CopiedChange? MarkerOf(TableName table, RecordKey key, Row row)
+    {
+        if (_firstMoves.GetValueOrDefault((table, key)) is not { } released) return null;
+
+        // A hub of an earlier version merges this patch, which must not change when the row expires.
+        var patch = new Change(table, CopyWalk.Owned(key), ChangeKind.Patch, EncodedRecord.Empty);
+        return new CopiedChange(patch.Expiring(row.ExpiresAt, row.ExpirySource), released);
+    }
 }
