@@ -21,14 +21,6 @@ internal sealed class ReleasedRows(RowFilter filter)
     /// <summary>The first write that moved each row into or out of the filter. Null: it moved the row out, so the older values were sent.</summary>
     private readonly Dictionary<(TableName Table, RecordKey Key), Stamp?> _firstMoves = [];
 
-    /// <summary>Takes the marker out of the changes of one row that an edge has sent. Null: there is none.</summary>
-    public static CopiedChange? RemoveMarker(List<CopiedChange> changes)
-    {
-        if (changes is not [_, .., { Change: { Kind: ChangeKind.Patch, Value.Shape.Count: 0 } } marker]) return null;
-        changes.RemoveAt(changes.Count - 1);
-        return marker;
-    }
-
     public void Read(LogStretch stretch)
     {
         foreach (var entry in stretch.Transactions)

@@ -131,7 +131,7 @@ internal static class EdgeResolution
             while (end < changes.Length && changes[end] is { Leaves: false, Copied.Change: var next } && next.Key == change.Key && next.Table == change.Table)
                 end++;
             List<CopiedChange> ofRow = [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))];
-            var released = filter.Edge == group.State.Self ? null : ReleasedRows.RemoveMarker(ofRow);
+            var released = filter.Edge == group.State.Self ? null : PurgedEdgeRows.RemoveReleaseMarker(ofRow);
             var watermarks = ofRow.FindAll(CounterWatermarks.IsWatermark);
             ofRow.RemoveAll(CounterWatermarks.IsWatermark);
             if (ofRow.Count == 0) continue;

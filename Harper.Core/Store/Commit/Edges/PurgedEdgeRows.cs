@@ -33,6 +33,14 @@ internal static class PurgedEdgeRows
             copied.Stamp.Version > positions.LostUpTo && copied.Stamp.Version <= positions.Settled.GetValueOrDefault(copied.Stamp.Origin).Through;
     }
 
+    /// <summary>Takes out the empty patch by which an edge names the write that released a withheld row. Null: there is none.</summary>
+    public static CopiedChange? RemoveReleaseMarker(List<CopiedChange> changes)
+    {
+        if (changes is not [_, .., { Change: { Kind: ChangeKind.Patch, Value.Shape.Count: 0 } } marker]) return null;
+        changes.RemoveAt(changes.Count - 1);
+        return marker;
+    }
+
     /// <summary>Removes from an edge's copy what this hub has purged.</summary>
     /// <param name="changes">The changes of one row.</param>
     /// <param name="released">Names the write before which the edge had withheld the row. Null: unknown.</param>
