@@ -21,7 +21,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=400
 
 # The tier is first, slow, quick or all. The project is that of a module if nothing else is chosen, so that no other spec is compiled.
-tier=first project=Harper.Tests folders=() selection=()
+tier=first project=Harper.Tests is_compiled_ahead= folders=() selection=()
 choose() {
   local name=${1#./}; name=${name#Harper.Tests/}; name=${name#Modules/Harper.}; name=${name%/}; name=${name%.Tests}
   local folder=Harper.Tests/$name
@@ -141,6 +141,7 @@ build() {
   ! needs kiota || dotnet tool restore >/dev/null || echo "the generator of clients could not be installed" >&2
   if [[ -n ${HARPER_FULL_BUILD:-} || (${#sources[@]} = 0 && $# = 0) ]]; then
     # Such a run starts hundreds of processes, so compiling ahead pays.
+    is_compiled_ahead=1
     dotnet build harper.sln "${options[@]}" -p:RunAnalyzers=true -p:CompileAhead=true
   elif needs 'harper\.sln'; then
     # Such specs pack every project.
@@ -157,14 +158,18 @@ log=$results/specs.log
 rm -rf "$results"
 mkdir -p "$results"
 
+# A failure is named at once, because a run that is stopped early prints no summary.
 progress() {
-  local ticks=0
+  local ticks=0 named=0 report
   while sleep 1 && kill -0 $$ 2>/dev/null; do
     (( ++ticks % 15 == 0 )) || continue
-    awk -v seconds=$SECONDS '
-      /^passed Harper/ { passed++; split($2, name, /[.(]/); subject = name[3] }
-      /^failed Harper/ { failed++ }
-      END { printf "%5d s  %5d specs done%s  %s\n", seconds, passed + failed, failed ? " (" failed " failed)" : "", subject }' "$log"
+    report=$(awk -v seconds=$SECONDS -v named=$named '
+      /^passed Harper/ { passed++; lines = 0; split($2, name, /[.(]/); subject = name[3] }
+      /^failed Harper/ { lines = ++failed > named && failed <= 20 ? 12 : 0 }
+      lines > 0 { lines--; print substr($0, 1, 400) }
+      END { printf "%5d s  %5d specs done%s  %s\n", seconds, passed + failed, failed ? " (" failed " failed)" : "", subject }' "$log")
+    echo "$report"
+    [[ ! ${report##*$'\n'} =~ \(([0-9]+)\ failed\) ]] || named=${BASH_REMATCH[1]}
   done
 }
 
@@ -175,6 +180,8 @@ built=$SECONDS
 
 echo "Running the specs${HARPER_SHUFFLE:+ in the order HARPER_SHUFFLE=$HARPER_SHUFFLE}. Their whole output goes to $log"
 progress & reporter=$!
+# Code that was compiled ahead is optimized already, so only a method with 16,384 calls is worth compiling again.
+[ -z "$is_compiled_ahead" ] || DOTNET_TC_CallCountThreshold=4000
 # By default calls are counted only once no new method has run for 100 ms, and among specs that start all the time, hot code stays unoptimized.
 DOTNET_TC_CallCountingDelayMs=0 dotnet "$project/bin/Release/net11.0/${project##*/}.dll" --ansi off --output Detailed --results-directory "$results" \
   --report-xunit-xml --report-xunit-xml-filename report.xml "${selection[@]}" "$@" > "$log" 2>&1

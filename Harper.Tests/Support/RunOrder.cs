@@ -22,7 +22,7 @@ internal sealed class RunOrder : ITestCollectionOrderer, ITestMethodOrderer
     private static readonly string[] Longest =
     [
         "ModelSpecs", ".PackageSpecs", ".CopySpecs", ".V5RecoverySpecs", ".ConvergenceSpecs", ".SmokeSpecs", ".TypeScriptSpecs",
-        ".ConsoleBrowserSpecs", ".ClientReleaseSpecs",
+        ".ConsoleBrowserSpecs", ".ClientReleaseSpecs", ".RegressionSeedSpecs", ".Simulation.SeedSpecs",
     ];
 
     private static readonly string[] Long =
