@@ -293,14 +293,7 @@ public sealed class RestoredShardSpecs
         Assert.All(Nodes, node => Assert.DoesNotContain(Keys, key => RowText.Stored(node, FullyShardedWorkload.Table, KeyCodec.FromNumber(key)) is not null));
     }
 
-    private void Purge(List<SimulatedNode>? nodes = null)
-    {
-        for (var round = 0; round < 4; round++)
-        {
-            _cluster.Pass(100 * SimulatedCluster.Second);
-            (nodes ?? Nodes).ForEach(node => OperatorSteps.Purge(_cluster, node));
-        }
-    }
+    private void Purge(List<SimulatedNode>? nodes = null) => Scenario.Purge(_cluster, nodes ?? Nodes);
 
     private void WriteAll(SimulatedNode node, WriteMode mode, params (string Name, int Value)[] values)
     {

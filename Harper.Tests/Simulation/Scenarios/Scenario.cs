@@ -22,4 +22,14 @@ internal static class Scenario
             Assert.Fail($"{history}\nTrace: {file}\n{history.Cluster.LastNotes}");
         }
     }
+
+    /// <summary>Lets enough time and rounds pass for these nodes to purge all that was deleted so far.</summary>
+    public static void Purge(SimulatedCluster cluster, List<SimulatedNode> nodes)
+    {
+        for (var round = 0; round < 4; round++)
+        {
+            cluster.Pass(100 * SimulatedCluster.Second);
+            nodes.ForEach(node => OperatorSteps.Purge(cluster, node));
+        }
+    }
 }
