@@ -17,6 +17,7 @@ jobs:
           - { name: simulator, arguments: --soak 1h }
           - { name: histories, arguments: --long 5m Histories }
           - { name: model, arguments: --long 2m Model }
+          - { name: releases, arguments: --long Releases }
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:

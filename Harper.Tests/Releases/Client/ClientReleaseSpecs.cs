@@ -55,7 +55,10 @@ public sealed partial class ClientReleaseSpecs
         await RunAsync(Compiler.Load(new Compiler { Level = Microsoft.CodeAnalysis.OptimizationLevel.Debug }.Build(sources)), Upgrade.Recompiled);
     }
 
-    [Theory, InlineData("edfe713"), InlineData("355cc100"), InlineData("c0d05b8a"), InlineData("c732892a"), InlineData("55334727")]
+    /// <summary>The releases between the first and the last cost minutes. The usual run only compiles their specs again.</summary>
+    public static TheoryData<string> BuiltReleases => LongRun.IsOn ? ["edfe713", "355cc100", "c0d05b8a", "c732892a", "55334727"] : ["edfe713", "55334727"];
+
+    [Theory, MemberData(nameof(BuiltReleases))]
     public async Task The_built_specs_of_a_release_should_pass_with_its_own_client_and_with_that_of_today(string commit)
     {
         var release = await ClientRelease.OfAsync(commit);
