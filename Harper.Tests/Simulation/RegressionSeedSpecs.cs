@@ -875,6 +875,9 @@ public sealed class RegressionSeedSpecs
         + "Partitions,Crashes,FullDisk,DiskRollback,LocalQuorum,RaftLogs,Swarm")]
     // A restored hub took a row that its edge had just released, and then removed its withheld put, which the next copy's vector passed over.
     [InlineData("998339823:Ddl,Edges,DeferredSync,SmallThresholds,Trim,Restore,FilterChanges,ClockJumps,WithheldWrites,Swarm")]
+    // The oracle read on a replica that had a part of the first Raft commit from a repaired peer, without waiting for that commit.
+    [InlineData("636107546:Ddl,Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Verify,Join,FilterChanges,Partitions,Crashes,FullDisk,ReadErrors,"
+        + "Corruption,DiskRollback,NodeLoss,WithheldWrites,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

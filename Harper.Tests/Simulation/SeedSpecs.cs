@@ -111,7 +111,7 @@ public sealed class SeedSpecs
 
     [Theory]
     [InlineData(None)]
-    [InlineData(Feature.Restore | DiskRollback)]
+    [InlineData(Feature.Restore | DiskRollback | Corruption)]
     public void Edges_should_lose_no_write_that_they_withhold(Feature more) =>
         Check(Feature.Edges | WithheldWrites | Faults | Purge | more, 6, WriteStayedOnEdge, WithheldWriteSent);
 

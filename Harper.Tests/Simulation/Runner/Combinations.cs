@@ -42,7 +42,6 @@ internal static class Combinations
         Apart(OldRelease, DiskRollback),
         Apart(Feature.Messages, Copies | DataLoss | ColdStart | TableFilters | FilterChanges),
         Apart(EventualDdl, DataLoss | Drain),
-        Apart(WithheldWrites, Corruption | NodeLoss | AsyncDurability | Drain),
         Apart(RecreatedTables | Expiry, ClockJumps),
 
         // The scripted Harper nodes implement only a part of Harper.
