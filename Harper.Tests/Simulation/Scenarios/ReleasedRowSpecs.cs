@@ -9,8 +9,6 @@ namespace Harper.Tests.Simulation;
 [Slow]
 public sealed class ReleasedRowSpecs
 {
-    private const double Minute = 60 * SimulatedCluster.Second;
-
     private readonly ClientWrite _withheld = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, EdgeWorkload.Stores), ("y", 1));
 
     private SimulatedCluster _cluster = null!;
@@ -36,7 +34,7 @@ public sealed class ReleasedRowSpecs
             Release();
             _cluster.Pass(3000);
             _cluster.Heal();
-            _cluster.Pass(Minute);
+            _cluster.Pass(SimulatedCluster.Minute);
 
             var rows = new[] { _hub, _edge }.Select(node => RowText.Of(RowText.Stored(node, _ledger.Table, _withheld.Key)));
             Assert.All(rows, row => Assert.Equal(expected, RowText.ValueOf(row, "y") ?? ""));
@@ -57,7 +55,7 @@ public sealed class ReleasedRowSpecs
             if (changesFilter) _cluster.Get<EdgeWorkload>().SetFilter(_edge, [_store, EdgeWorkload.Stores]);
             else Release();
             TakeRow(_hub, from: _edge);
-            _cluster.Pass(Minute / 2);
+            _cluster.Pass(SimulatedCluster.Minute / 2);
 
             CopyFromPeersAndCheck(_hub, [.. _cluster.Cores.Where(peer => peer != _hub)]);
         });
@@ -122,9 +120,9 @@ public sealed class ReleasedRowSpecs
     private void CopyFromPeersAndCheck(SimulatedNode restored, List<SimulatedNode> peers)
     {
         peers.ForEach(peer => Connect(restored, peer));
-        _cluster.Pass(Minute);
+        _cluster.Pass(SimulatedCluster.Minute);
         _cluster.Heal();
-        _cluster.Pass(Minute);
+        _cluster.Pass(SimulatedCluster.Minute);
         Assert.All(_cluster.Cores.Append(_edge), node => Assert.Null(_ledger.FindDifference(node)));
     }
 
