@@ -48,7 +48,11 @@ public sealed partial class ClientReleaseSpecs
     /// <summary>These files are no programs of their release: they compile others, from today's repository and against today's client.</summary>
     private static readonly string[] Compiling = ["Compiler.cs", "DelegateSpecs.cs", "FetchingSpecs.cs", "ProgramOperatorSource.cs"];
 
-    [Theory, InlineData("edfe713"), InlineData("355cc100"), InlineData("c0d05b8a"), InlineData("c732892a"), InlineData("55334727")]
+    private static readonly string[] Releases = ["edfe713", "355cc100", "c0d05b8a", "c732892a", "55334727"];
+
+    public static TheoryData<string> AllReleases => [.. Releases];
+
+    [Theory, MemberData(nameof(AllReleases))]
     public async Task The_specs_of_a_release_should_pass_when_they_are_compiled_again(string commit)
     {
         var sources = SourcesOf(commit, await ClientRelease.OfAsync(commit));
@@ -56,7 +60,7 @@ public sealed partial class ClientReleaseSpecs
     }
 
     /// <summary>The releases between the first and the last cost minutes. The usual run only compiles their specs again.</summary>
-    public static TheoryData<string> BuiltReleases => LongRun.IsOn ? ["edfe713", "355cc100", "c0d05b8a", "c732892a", "55334727"] : ["edfe713", "55334727"];
+    public static TheoryData<string> BuiltReleases => LongRun.IsOn ? AllReleases : [Releases[0], Releases[^1]];
 
     [Theory, MemberData(nameof(BuiltReleases))]
     public async Task The_built_specs_of_a_release_should_pass_with_its_own_client_and_with_that_of_today(string commit)
