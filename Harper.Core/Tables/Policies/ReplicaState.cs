@@ -38,7 +38,7 @@ internal enum ReplicaGap
     /// <summary>Rows are missing. <see cref="ReplicationPositions.Missing"/> has the cause.</summary>
     Rows,
 
-    /// <summary>A full copy is in progress, so the rows may show parts of transactions.</summary>
+    /// <summary>The rows may show parts of transactions, as during a full copy.</summary>
     Commits,
 
     /// <summary>Rows refer to blobs whose contents are missing.</summary>
@@ -50,7 +50,25 @@ internal enum ReplicaGap
 internal readonly record struct ReplicaState(ReplicationPositions Positions, long MissingBlobs = 0)
 {
     /// <summary>Whether every read is allowed, whatever its table.</summary>
-    public bool ServesAllReads => Positions is { Missing: null, Copy: null, Rest: null };
+    public bool ServesAllReads => Positions is { Missing: null, Copy: null, Rest: null } && !HasPartialCommit;
+
+    /// <summary>
+    /// Whether rows of a Raft commit have come ahead of that commit, as from a repaired replica or a consistency check. An edge is exempt, because rows
+    /// that enter its filter always do, and it must serve while it is offline.
+    /// </summary>
+    public bool HasPartialCommit
+    {
+        get
+        {
+            var seen = Positions.Seen.IsEmpty ? 0 : AgreedOrigin.LatestIn(Positions.Seen);
+            if (seen <= Positions.AnyLossUpTo || Positions.ReceivesFilteredRows) return false;
+            var applied = AgreedOrigin.LatestIn(Positions.Through);
+
+            // An earlier release has recorded no loss after a repair that found no complete replica.
+            var isAfterOwnRepair = applied == 0 && AgreedOrigin.LatestIn(Positions.Floor) >= seen;
+            return seen > applied && !isAfterOwnRepair;
+        }
+    }
 
     /// <summary>What this replica tells the receiver of a copy about itself.</summary>
     public MissingCause LacksAsSource => Allows(ReplicaUse.Copy) ? MissingCause.None : Positions.Missing!.Cause;
@@ -70,12 +88,9 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
     public ReplicaGap GapFor(ReplicaUse use, TableDefinition? table = null)
     {
         if (Positions.Missing is { } missing && LacksRows(missing, use, table)) return ReplicaGap.Rows;
-        if (Positions is not { Copy: null, Rest: null } && LacksCommits(use, table)) return ReplicaGap.Commits;
-
-        // Rows also arrive out of order without a copy: when they enter an edge's filter, or come from an edge or a consistency check.
-        // A repaired replica that has no commit left to wait for is not ahead of any.
-        var isAhead = use == ReplicaUse.ReadCurrent && !Positions.Seen.IsEmpty && HasRowsAheadOfRaft();
-        if (isAhead && (Positions.ReceivesFilteredRows || AgreedOrigin.LatestIn(Positions.Through) > 0)) return ReplicaGap.Commits;
+        var isUnordered = Positions is not { Copy: null, Rest: null } || HasPartialCommit;
+        if (isUnordered && LacksCommits(use, table)) return ReplicaGap.Commits;
+        if (use == ReplicaUse.ReadCurrent && Positions.ReceivesFilteredRows && HasRowsAheadOfRaft()) return ReplicaGap.Commits;
         return MissingBlobs > 0 && use == ReplicaUse.Count ? ReplicaGap.Blobs : ReplicaGap.None;
     }
 

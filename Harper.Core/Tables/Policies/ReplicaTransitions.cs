@@ -88,8 +88,17 @@ internal static class ReplicaTransitions
         healed = healed with { AcceptedLossUpTo = Math.Max(healed.AcceptedLossUpTo, copy.Purges?.AnyLossUpTo ?? 0) };
         var replicated = TableFilter.Only(tables.Where(table => table.Replicate != false).Select(table => table.Name));
         var left = missing.Cause == MissingCause.Join ? TableFilter.None : missing.Tables.And(replicated).Without(copy.Filter);
-        return left.IsNone ? WithAllRows(healed) : healed with { Missing = missing with { Tables = left } };
+        if (!left.IsNone) return healed with { Missing = missing with { Tables = left } };
+        var isSourceBehind = missing.Cause == MissingCause.Repair && LacksEarlierCommits(healed);
+        return isSourceBehind ? healed with { Missing = missing with { LacksOnlyCommits = true } } : WithAllRows(healed);
     }
+
+    /// <summary>A repair moves the vector to the floor. The commits between the two may have lost rows, so the replica must receive them again.</summary>
+    private static bool LacksEarlierCommits(ReplicationPositions positions) => !positions.ReceivesFilteredRows
+        && AgreedOrigin.LatestIn(positions.Floor) > Math.Max(AgreedOrigin.LatestIn(positions.Through), positions.AnyLossUpTo);
+
+    private static bool HasRecoveredCommits(ReplicationPositions positions) =>
+        positions is { Missing.LacksOnlyCommits: true, Copy: null } && !LacksEarlierCommits(positions);
 
     /// <summary>Whether the replica had no write before its repair, and has received none since. A peer without rows is then as complete as any.</summary>
     public static bool WasEmptyAtRepair(ReplicationPositions positions, NodeName self) =>
@@ -125,17 +134,21 @@ internal static class ReplicaTransitions
     public static bool HasExhaustedSources(ReplicationPositions positions, IReadOnlyCollection<NodeName> sources, bool isLeaf)
     {
         if (positions.Missing is not { } missing) return false;
-        var dependsOnHubs = isLeaf || positions.IsEdge;
+        if (HasRecoveredCommits(positions)) return true;
+        var dependsOnHubs = (isLeaf || positions.IsEdge) && !missing.LacksOnlyCommits;
         return sources.Count == 0 || (!dependsOnHubs && positions.Copy is null && sources.All(missing.Merged.Contains));
     }
 
     /// <summary>Makes the replica complete with the rows that it has.</summary>
     public static ReplicationPositions Accept(ReplicationPositions positions, bool isByOperator, double now)
     {
+        if (!isByOperator && HasRecoveredCommits(positions)) return WithAllRows(positions);
         var lacksRows = positions is { Missing.Cause: MissingCause.Repair } or { Missing.Cause: MissingCause.Join, Copy: not null };
         var lostUpTo = lacksRows ? Math.Max(positions.LostUpTo, Math.Max(positions.Head, now)) : positions.LostUpTo;
 
         if (isByOperator) positions = positions with { AcceptedDamageUpTo = Math.Max(positions.AcceptedDamageUpTo, positions.DamagedUpTo) };
+        if (isByOperator && positions is { Copy: null, Rest: null } && new ReplicaState(positions).HasPartialCommit)
+            lostUpTo = Math.Max(lostUpTo, AgreedOrigin.LatestIn(positions.Seen));
 
         // After an operator's decision a peer may still return, and its copy must remove what was deleted meanwhile.
         if (!isByOperator && positions.Missing is { Merged.IsEmpty: false }) positions = SetBack.Healed(positions);

@@ -29,6 +29,12 @@ internal enum MissingCause : byte
 /// <param name="Since">The database's clock when the record was made.</param>
 internal sealed record MissingRows(MissingCause Cause, TableFilter Tables, double Since)
 {
-    /// <summary>The peers whose rows were merged although they were incomplete too.</summary>
+    /// <summary>The peers whose rows were merged although they were incomplete too, or behind.</summary>
     public ImmutableHashSet<NodeName> Merged { get; init; } = [];
+
+    /// <summary>
+    /// A complete replica has sent all rows, but had not applied every Raft commit that this one had before its repair. Not stored: after a restart,
+    /// that replica sends another copy.
+    /// </summary>
+    public bool LacksOnlyCommits { get; init; }
 }

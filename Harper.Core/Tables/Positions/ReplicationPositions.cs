@@ -337,10 +337,12 @@ public sealed record ReplicationPositions
     internal double LostUpTo { get; init; }
 
     /// <summary>
-    /// Like <see cref="LostUpTo"/>, for a loss that an operator has accepted, or that the source of this replica had. It raises no alarm, and matters only
-    /// to edges, which may still have the rows (rule 50).
+    /// Like <see cref="LostUpTo"/>, for a loss that an operator has accepted, or that the source of this replica had. It raises no alarm. Edges may
+    /// still have the rows (rule 50), and no read waits for a Raft commit up to this version (rule 23).
     /// </summary>
     internal double AcceptedLossUpTo { get; init; }
+
+    internal double AnyLossUpTo => Math.Max(LostUpTo, AcceptedLossUpTo);
 
     /// <summary>
     /// What <see cref="DamagedUpTo"/> was when an operator accepted the loss. That does not remove the rows which the repair has brought back, so on an edge

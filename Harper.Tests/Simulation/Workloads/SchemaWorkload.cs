@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Harper.Core.Agreement;
 using Harper.Core.Buckets;
 using Harper.Core.Constraints;
 using Harper.Core.Schema;
@@ -53,7 +52,7 @@ internal sealed class SchemaWorkload : Workload
 
     public override void CheckStep()
     {
-        if (Chance.Next(3) == 0 && Any(Nodes) is var node && !AwaitsFirstCommit(node)) Check(node);
+        if (Chance.Next(3) == 0) Check(Any(Nodes));
     }
 
     public override string? FindDifference()
@@ -76,10 +75,6 @@ internal sealed class SchemaWorkload : Workload
         var emptied = tables.Values.Aggregate(tables, (all, table) => all.SetItem(table.Name, table with { Rows = table.Rows.Clear() }));
         Send(Nodes[0], emptied, null, tables.Values.SelectMany(table => table.Rows.Keys.Select(table.Delete)));
     }
-
-    /// <summary>Such a replica allows reads, but a linearizable one waits for the leader's last commit first, as <see cref="Read"/> does.</summary>
-    private static bool AwaitsFirstCommit(SimulatedNode node) =>
-        AgreedOrigin.LatestIn(node.Engine.Positions.Through) == 0 && AgreedOrigin.LatestIn(node.Engine.Positions.Seen) > 0;
 
     private void Check(SimulatedNode node)
     {

@@ -38,7 +38,7 @@ internal static class RepairedRows
 
         // The hub's clock may be damaged too, so the loss has no upper bound until the repair ends.
         var positions = group.Positions;
-        var lostUpTo = positions.Missing?.Cause == MissingCause.Repair ? double.PositiveInfinity : Math.Max(positions.LostUpTo, positions.AcceptedLossUpTo);
+        var lostUpTo = positions.Missing?.Cause == MissingCause.Repair ? double.PositiveInfinity : positions.AnyLossUpTo;
         var doubtful = changes.FindAll(IsDoubtful);
         changes.RemoveAll(IsDoubtful);
         foreach (var copied in doubtful) QuarantineResolution.SetDoubtedAside(group, copied, request.Via, Reason, staysWhole: true);
