@@ -875,9 +875,12 @@ public sealed class RegressionSeedSpecs
         + "Partitions,Crashes,FullDisk,DiskRollback,LocalQuorum,RaftLogs,Swarm")]
     // A restored hub took a row that its edge had just released, and then removed its withheld put, which the next copy's vector passed over.
     [InlineData("998339823:Ddl,Edges,DeferredSync,SmallThresholds,Trim,Restore,FilterChanges,ClockJumps,WithheldWrites,Swarm")]
-    // The oracle read on a replica that had a part of the first Raft commit from a repaired peer, without waiting for that commit.
+    // A repair ended with a source that lacked the first Raft commit, and that source then served the part of it which had survived.
     [InlineData("636107546:Ddl,Edges,Snapshots,SmallThresholds,Trim,Purge,Resync,Verify,Join,FilterChanges,Partitions,Crashes,FullDisk,ReadErrors,"
         + "Corruption,DiskRollback,NodeLoss,WithheldWrites,RaftLogs,Swarm")]
+    // A repaired node removed the last copy of a write, because the rolled-back origin had passed over it in its vector.
+    [InlineData("441561192:Eventual,Expiry,ListAppend,AsyncDurability,Partitions,Corruption,DiskRollback,RowLocks,LocalQuorum,Orders,Sql,ActiveActive,"
+        + "Sites,Publications")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

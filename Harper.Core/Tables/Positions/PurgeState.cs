@@ -30,7 +30,7 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
     /// <inheritdoc cref="ReplicationPositions.AcceptedLossUpTo"/>
     public double AcceptedLossUpTo { get; init; }
 
-    /// <inheritdoc cref="ReplicationPositions.UnreportedPurgesUpTo"/>
+    /// <summary><see cref="ReplicationPositions.UnreportedPurgesUpTo"/>, or the last drop of a table, which leaves no tombstones either.</summary>
     public double UnreportedUpTo { get; init; }
 
     /// <summary>The source has the tombstone of every newer row that was deleted.</summary>
@@ -51,7 +51,7 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
             Incarnations = positions.PeerIncarnations.Where(known => known.Key != peer && IsCurrent(positions, known)).ToImmutableDictionary(),
             LostUpTo = positions.DamagedUpTo,
             AcceptedLossUpTo = positions.AcceptedLossUpTo,
-            UnreportedUpTo = positions.UnreportedPurgesUpTo,
+            UnreportedUpTo = catalog.Tables.Values.Select(table => table.Began).Append(positions.UnreportedPurgesUpTo).Max(),
             IsAcknowledged = HasAcknowledged(positions, peer),
             IsStale = positions.SetBackAt is not null || PeerMarks.MissesOwn(positions, self),
         };

@@ -27,7 +27,7 @@ public static class SetBack
             Head = positions.Head,
             HasHistory = positions.HasHistory,
             Since = positions.Since,
-            Missing = positions.Missing is { } missing ? missing with { Merged = [] } : null,
+            Missing = positions.Missing is { } missing ? missing with { Merged = [], LacksOnlyCommits = false } : null,
             LostUpTo = positions.LostUpTo,
             AcceptedLossUpTo = positions.AcceptedLossUpTo,
             AcceptedDamageUpTo = positions.AcceptedDamageUpTo,
@@ -242,7 +242,7 @@ public static class SetBack
         positions with { PeerIncarnations = positions.PeerIncarnations.SetItems(peers.Select(peer => KeyValuePair.Create(peer, Incarnations.Void))) };
 
     /// <summary>For each origin, the version up to which a row that a copy lacks was deleted. Empty: the copy deletes nothing (rule 22).</summary>
-    internal static ImmutableDictionary<NodeName, double> SweptBy(ReplicationPositions positions, CopyCursor copy, NodeName self)
+    internal static ImmutableDictionary<NodeName, double> SweptBy(ReplicationPositions positions, CopyCursor copy)
     {
         // A copy of an original has no vector, and one of new rows or new tables tells nothing about older rows.
         if (copy.SourceIncarnation == Incarnations.OfOriginal || copy.Since is not null || copy.IsPartial || !copy.ShowsDeletes) return [];
@@ -255,9 +255,8 @@ public static class SetBack
             // The vector of a stale source includes its own lost writes.
             if (origin == copy.Source && copy.Purges is { IsStale: true } stale) upTo = Math.Min(upTo, stale.PurgedTo.GetValueOrDefault(origin));
 
-            // After a repair, no log shows whether the source's vector has skipped writes of this node. A row that is newer than all purges was not deleted.
-            var mayPassUnsent = origin == self && positions is { SetBackAt: not null, Missing.Cause: MissingCause.Repair };
-            if (mayPassUnsent && copy.Purges is { } purges) upTo = Math.Min(upTo, purges.LatestPossiblePurge);
+            // The source's vector may have skipped writes that their origin has lost. A row that is newer than all purges was not deleted.
+            if (!Agreement.AgreedOrigin.Is(origin) && copy.Purges is { } purges) upTo = Math.Min(upTo, purges.LatestPossiblePurge);
             if (upTo > 0) swept = swept.Add(origin, upTo);
         }
 
@@ -265,10 +264,10 @@ public static class SetBack
     }
 
     /// <summary>The origins whose deleted rows may have stayed here, because the source is stale. Inheriting its purges would hide that (rule 22).</summary>
-    internal static IEnumerable<NodeName> LeftUnswept(ReplicationPositions positions, CopyCursor copy, NodeName self)
+    internal static IEnumerable<NodeName> LeftUnswept(ReplicationPositions positions, CopyCursor copy)
     {
         if (copy.Purges is not { IsStale: true } purges) return [];
-        var swept = SweptBy(positions, copy, self);
+        var swept = SweptBy(positions, copy);
         return positions.Through.Keys.Where(origin =>
             swept.GetValueOrDefault(origin) < Math.Min(positions.Through[origin], purges.PurgedTo.GetValueOrDefault(origin)));
     }

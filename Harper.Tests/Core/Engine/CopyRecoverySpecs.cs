@@ -357,6 +357,23 @@ public sealed class CopyRecoverySpecs
         Assert.False(new ReplicaState(database.Reopen().Positions).Allows(ReplicaUse.Read));
     }
 
+    /// <summary>The origin was rolled back and has not got the write back yet, so the source's vector passes over it.</summary>
+    [Fact]
+    public void A_restored_node_should_keep_an_absent_row_that_is_newer_than_all_purges_of_the_source()
+    {
+        using var database = new TestDatabase();
+        database.Receive(Other, 100, 0, Records.Put("deleted"));
+        database.Receive(Other, 200, 100, Records.Put("last copy"));
+        database.Commit(new CommitRequest.Positions([new PositionUpdate.Restored()]));
+        var copy = CopyFrom(Peer, [new(Other, 200)]) with { Purges = new PurgeState([new(Peer, 150)], TableFilter.All, TableFilter.All) };
+
+        database.Commit(new CommitRequest.CopyChunk([], copy) { IsStart = true });
+        database.Commit(new CommitRequest.CopyChunk([], copy) { EmptyTable = TestDatabase.Dogs });
+
+        Assert.Null(database.Read("deleted"));
+        Assert.NotNull(database.Read("last copy"));
+    }
+
     private static CopyCursor CopyFrom(NodeName source, ImmutableDictionary<NodeName, double> vector) =>
         new(source, Guid.NewGuid(), vector, 300, null, default, 0, 0, Merging: false);
 }

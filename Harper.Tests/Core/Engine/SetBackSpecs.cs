@@ -130,7 +130,7 @@ public sealed class SetBackSpecs : IDisposable
     public void A_large_table_should_be_emptied_in_batches_if_it_is_empty_and_complete_at_the_source(bool isComplete, long left)
     {
         _database.Receive(A, 550, 506, [.. Enumerable.Range(0, 25_000).Select(key => Put($"many{key}"))]);
-        var copy = Cursor(null) with { Purges = new([], isComplete ? TableFilter.All : TableFilter.None, TableFilter.All) };
+        var copy = Cursor(null) with { Purges = new([new(A, 600)], isComplete ? TableFilter.All : TableFilter.None, TableFilter.All) };
         var commits = _database.Engine.Counts.Commits;
 
         _database.Commit<CommitResult.Applied>(new CommitRequest.CopyChunk([], copy) { EmptyTable = TestDatabase.Dogs });

@@ -391,7 +391,7 @@ internal static class CopyResolution
 
         // Lost writes that are still to come back must not count as purged. A copy that ends at the newest claim has had them all.
         var mayLackOwn = isBehind && cursor.Vector.GetValueOrDefault(self) != before.Floor.GetValueOrDefault(self);
-        var inherited = cursor.Vector.RemoveRange(SetBack.LeftUnswept(before, cursor, self));
+        var inherited = cursor.Vector.RemoveRange(SetBack.LeftUnswept(before, cursor));
         positions = PurgeState.Inherit(positions, cursor with { Vector = mayLackOwn ? inherited.Remove(self) : inherited });
 
         // An original states the position of its own log, and nothing about other origins.

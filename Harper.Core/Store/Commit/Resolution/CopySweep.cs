@@ -44,7 +44,7 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
     {
         var (self, owed) = (group.State.Self, group.Positions.RowsOwed);
         var edges = before.FiltersOfEdges.Select(filter => filter.Edge).Where(edge => double.IsFinite(owed.GetValueOrDefault(edge))).ToList();
-        if (edges is [] || SetBack.SweptBy(before, copy, self).IsEmpty) return;
+        if (edges is [] || SetBack.SweptBy(before, copy).IsEmpty) return;
         var position = group.Head = Math.BitIncrement(group.Head);
         group.Positions = group.Positions with { RowsOwed = owed.SetItems(edges.Select(edge => KeyValuePair.Create(edge, position))) };
     }
@@ -66,7 +66,7 @@ internal sealed class CopySweep(CommitGroup group, CopyCursor copy, ImmutableDic
     {
         var chunk = request as CommitRequest.CopyChunk;
         var copy = chunk?.Cursor ?? ((CommitRequest.CopyComplete)request).Cursor;
-        if (SetBack.SweptBy(group.Positions, copy, group.State.Self) is not { IsEmpty: false } vector) return null;
+        if (SetBack.SweptBy(group.Positions, copy) is not { IsEmpty: false } vector) return null;
         var sweep = new CopySweep(group, copy, vector);
         using var rows = group.State.Store.Cursor(Family.Rows);
         if (chunk is null) sweep.Finish(rows);
