@@ -881,6 +881,8 @@ public sealed class RegressionSeedSpecs
     // A repaired node removed the last copy of a write, because the rolled-back origin had passed over it in its vector.
     [InlineData("441561192:Eventual,Expiry,ListAppend,AsyncDurability,Partitions,Corruption,DiskRollback,RowLocks,LocalQuorum,Orders,Sql,ActiveActive,"
         + "Sites,Publications")]
+    // A lagging node skipped a TRUNCATE that a joining source had ahead of its vector, and showed the empty table as of the commit before.
+    [InlineData("968955917:Ddl,Trim,Purge,Join,Restore,Partitions,Crashes,DiskRollback,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

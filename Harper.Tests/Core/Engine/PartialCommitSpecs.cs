@@ -11,7 +11,7 @@ using Xunit;
 
 namespace Harper.Tests.Core.Engine;
 
-/// <summary>A repair that has lost some rows of a Raft commit, which another replica has not applied yet.</summary>
+/// <summary>A repaired or joining replica has only some rows of a Raft commit, which another replica has not applied yet.</summary>
 public sealed class PartialCommitSpecs : IDisposable
 {
     private const double Commit = 200;
@@ -82,6 +82,21 @@ public sealed class PartialCommitSpecs : IDisposable
         if (isLostForGood) Update(new PositionUpdate.AcceptRows(null));
         else ReceiveCommit(after: applied);
         Assert.True(new ReplicaState(_database.Reopen().Positions).ServesAllReads);
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(150, false)]
+    public void A_copy_from_a_joining_peer_should_stop_reads_only_if_it_brings_a_commit(double atSource, bool serves)
+    {
+        _database.Receive(Raft, 100, 0, Records.Put("a", ("n", 100)));
+        var copy = CopyWith([new(Raft, atSource)]) with { SourceLacks = MissingCause.Join };
+        _database.Commit(new CommitRequest.CopyChunk([], copy) { IsStart = true });
+        _database.Commit(new CommitRequest.CopyChunk([new(Records.Put("a", ("n", 200)), new Stamp(Commit, Raft))], copy));
+        _database.Commit(new CommitRequest.CopyComplete(copy, null));
+
+        Assert.Equal(serves, ServesStaleReads);
+        if (serves) Assert.Equal("id=a n=100", _database.Read("a"));
     }
 
     [Fact]

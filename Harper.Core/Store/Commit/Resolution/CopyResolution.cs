@@ -33,7 +33,7 @@ internal static class CopyResolution
         // The copy before this one was cut, and may have had another source.
         if (request is { Changes.IsEmpty: true, Cursor.Rows: 0 } && group.Positions.CopiedUpTo > 0) OriginalCopies.ChangedAny(group);
         var rows = request.Changes.RemoveAll(copied => IsOfFormerLife(group, copied, request.AskedAt));
-        if (request.Cursor.SourceLacks == MissingCause.Join && group.Positions.Missing is null) rows = WithoutPartialCommits(rows, request.Cursor);
+        if (request.Cursor.SourceLacks == MissingCause.Join) rows = WithoutPartialCommits(rows, request.Cursor, group.Positions);
         if (request.Cursor.EdgeVector is { } edge) rows = rows.RemoveAll(copied => !AgreedGuard.TakesFromEdge(group, edge, copied));
         var summed = request.Cursor.SourceIncarnation == Incarnations.OfOriginal ? [] : CopiedSums.In(group, rows);
         var isOriginal = request.Cursor.SourceIncarnation == Incarnations.OfOriginal;
@@ -48,10 +48,14 @@ internal static class CopyResolution
         return new CommitResult.Applied(changed > 0);
     }
 
-    /// <summary>A joining source may have only some rows of a Raft commit, and no vector that would make reads wait for the others.</summary>
-    private static ImmutableArray<CopiedChange> WithoutPartialCommits(ImmutableArray<CopiedChange> rows, CopyCursor copy)
+    /// <summary>
+    /// A joining source may have only some rows of a Raft commit, which would make reads wait for the others. A replica that is behind the source must take
+    /// them all the same, because they have replaced rows of the commits that the copy brings.
+    /// </summary>
+    private static ImmutableArray<CopiedChange> WithoutPartialCommits(ImmutableArray<CopiedChange> rows, CopyCursor copy, ReplicationPositions positions)
     {
         var latestCommit = Agreement.AgreedOrigin.LatestIn(copy.Vector);
+        if (positions.Missing is not null || latestCommit > Agreement.AgreedOrigin.LatestIn(positions.Through)) return rows;
         return rows.RemoveAll(copied => Agreement.AgreedOrigin.Is(copied.Stamp.Origin) && copied.Stamp.Version > latestCommit);
     }
 
