@@ -883,6 +883,8 @@ public sealed class RegressionSeedSpecs
         + "Sites,Publications")]
     // A lagging node skipped a TRUNCATE that a joining source had ahead of its vector, and showed the empty table as of the commit before.
     [InlineData("968955917:Ddl,Trim,Purge,Join,Restore,Partitions,Crashes,DiskRollback,RaftLogs,Swarm")]
+    // A restored node's copy took a peer's vector past a lost write. A third node then returned that write, and the peer never got it.
+    [InlineData("962566102:Eventual,Snapshots,Trim,Purge,Verify,Join,Restore,Partitions,Stalls,Crashes,ClockJumps,ReadErrors,CounterRuns,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

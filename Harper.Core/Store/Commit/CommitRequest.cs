@@ -456,6 +456,9 @@ public abstract record PositionUpdate
     /// <summary>Raises <see cref="ReplicationPositions.Seen"/>.</summary>
     internal sealed record Saw(Stamp Change) : PositionUpdate;
 
+    /// <summary>A copy has taken a peer's vector past lost writes of this node, so that peer needs another copy if they come back (rule 16).</summary>
+    internal sealed record LostWritesSkipped : PositionUpdate;
+
     /// <summary>Sets <see cref="HubProgress.NeedsCopy"/>.</summary>
     internal sealed record NeedsHubCopy(NodeName Hub) : PositionUpdate;
 

@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Positions;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
@@ -21,6 +22,40 @@ public sealed class RestoreScenarioSpecs
         cluster.Pass(SimulatedCluster.Minute);
         Assert.Single(RowText.Scan(node, new("queue")));
     });
+
+    [Fact]
+    public void A_peer_that_has_copied_from_a_recovering_node_should_get_the_write_that_returns_later()
+    {
+        var setup = Enumerable.Range(0, 100).Select(seed => new Setup(seed, Feature.Eventual | Feature.DiskRollback)).First(each => each.CoreNodes == 3);
+        var history = History.Of(setup, running =>
+        {
+            var cluster = running.Cluster;
+            var (origin, holder, lagging) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
+            var backup = origin.Backup();
+            cluster.Isolate(lagging);
+            cluster.Get<EventualWorkload>().Put(origin);
+            cluster.Until("one peer has the write", () => HasRow(holder));
+
+            // Only one direction is up, so the holder reports the write, but cannot return it.
+            cluster.Isolate(origin);
+            cluster.Restart(origin, () => origin.SetBack(backup));
+            cluster.Mend(holder, origin);
+            cluster.Until("the origin knows its loss", () => PeerMarks.RecoversOwn(origin.Engine.Positions, origin.Self));
+            cluster.Isolate(holder);
+            cluster.Mend(lagging, origin);
+            cluster.Until("the other peer has copied", () => lagging.VersionOf(origin.Self) == holder.VersionOf(origin.Self));
+            Assert.False(HasRow(lagging));
+
+            cluster.Mend(origin, holder);
+            cluster.Until("the write is back", () => HasRow(origin) && origin.Engine.Positions.Copy is null);
+            cluster.Heal();
+            cluster.Until("the write has spread", () => cluster.Nodes.TrueForAll(HasRow));
+        });
+
+        Assert.True(history.Failure is null, $"{history}");
+
+        static bool HasRow(SimulatedNode node) => RowText.Scan(node, new("queue")).Count > 0;
+    }
 
     [Fact]
     public void A_sole_voter_should_not_go_on_without_the_commits_that_another_replica_has()

@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
 
@@ -18,6 +19,16 @@ internal static class LostWriteClaims
     /// </summary>
     public static void Ask(SendingSteps step, double seen) => step.Add(
         new SendingEffect.Claim(new CommitRequest.OwnWritesAhead(seen, step.State.Named), $"it has writes of this node up to {seen:R}, which are not here"));
+
+    /// <summary>The vector of a full copy passes over the writes that are still lost, so a peer that lacks them would never ask for them.</summary>
+    public static void OnCopy(SendingSteps step, ControlFrame.SubscriptionRequest request, CopyPlan copy)
+    {
+        if (!step.Dialect.AsksForItsCopies || step.Moment is not { } moment) return;
+        var self = step.Context.Self;
+        var copiedTo = copy.Vector.GetValueOrDefault(self);
+        var peerHasThem = request.Entries.Any(entry => entry.Name == self && entry.StartTime >= copiedTo);
+        if (copiedTo > moment.Positions.Through.GetValueOrDefault(self) && !peerHasThem) step.Remember(new PositionUpdate.LostWritesSkipped());
+    }
 
     public static void OnJudged(SendingSteps step, SendingEvent.ClaimJudged judged)
     {

@@ -148,6 +148,7 @@ internal static class SendingTurns
                 var awaitsConfirmation = !before.Includes(offered) || HasRowFilters(step);
                 if (isTaken && awaitsConfirmation) GivenTables.Give(step, (copy.Plan.StartPosition, offered));
                 step.Dialect.OnCopy(step, request, copy.Plan, offered);
+                LostWriteClaims.OnCopy(step, request, copy.Plan);
                 step.Add(new SendingEffect.Copy(copy.Plan with { Answers = answers, Lacks = step.Supply.Lacked }));
                 break;
         }

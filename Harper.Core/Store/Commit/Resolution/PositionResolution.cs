@@ -19,6 +19,7 @@ internal static class PositionResolution
         {
             if (update is PositionUpdate.RunsLost lost) RoutingResolution.Lost(group, lost.Runs);
             else if (update is PositionUpdate.Saw saw) RemoteResolution.Saw(group, saw.Change);
+            else if (update is PositionUpdate.LostWritesSkipped) OnLostWritesSkipped(group);
             else Apply(group, update);
         }
 
@@ -170,6 +171,14 @@ internal static class PositionResolution
         positions = SetBack.BeforeEarlyEndOfRecovery(positions, self);
         group.Positions = positions with { Through = positions.Through.SetItem(self, positions.Floor[self]) };
         return new CommitResult.Applied(true);
+    }
+
+    /// <summary>Writes that return after the end of the recovery bring a new incarnation. They may also have returned since the copy was planned.</summary>
+    private static void OnLostWritesSkipped(CommitGroup group)
+    {
+        if (PeerMarks.RecoversOwn(group.Positions, group.State.Self)) TakeBack(group);
+        else group.Positions = group.Positions with { Incarnation = group.State.NewGuid() };
+        group.MustSync = true;
     }
 
     /// <summary>Stores a peer's filter. A peer without restrictions needs no entry.</summary>
