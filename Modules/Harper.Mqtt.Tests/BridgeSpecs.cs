@@ -22,12 +22,14 @@ public sealed class BridgeSpecs
         await using var node = new LocalNode($"{prefix}.1", ("MQTT_NETWORK_PORT", "1883"));
         BrokerNode.GiveSchema(node, schema);
         await node.StartAgainAsync();
+
+        // Published while the bridge subscribes, it could arrive both as a retained message and as a new one.
+        using (var early = await ConnectAsync(node.Address)) await early.PublishAsync("yard/up", "1", retain: true);
         await using var mosquitto = new Mosquitto(node, $"{prefix}.2", setting);
         using var far = await mosquitto.ConnectAsync();
         await far.SubscribeAsync("yard/#");
         using (var near = await ConnectAsync(node.Address))
         {
-            await near.PublishAsync("yard/up", "1", retain: true);
             Assert.Equal(["yard/up 1"], await far.HearAsync(1));
             await near.SubscribeAsync("yard/gate");
 
