@@ -3,7 +3,7 @@ using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
-using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
@@ -68,6 +68,24 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
         static bool IsRouted(LocalNode node) => node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new("event")) is { IsRouted: true };
     }
 
+    /// <summary>The leader applies each TRUNCATE first, and then hears from peers that still have the earlier table.</summary>
+    [Fact]
+    public async Task Truncating_a_sharded_table_should_raise_no_alarm_about_lost_records()
+    {
+        await RunAsync(Nodes[0], """CREATE TABLE scratch (id int PRIMARY KEY) WITH (residency = '{"replicateTo": 1}')""");
+        for (var round = 0; round < 6; round++)
+        {
+            if (round > 0) await RunAsync(await Voters.LeaderAsync(Nodes), "TRUNCATE scratch");
+            await Wait.UntilAsync(
+                () => Tables() is var tables && tables.TrueForAll(table => table is { Routing: { Filters: true, Relied: [_] } })
+                    && tables.DistinctBy(table => table!.Began).Count() == 1,
+                "all nodes have rebalanced the table");
+            Assert.All(Tables(), table => Assert.Null(table!.Routing!.Loss));
+        }
+
+        List<TableDefinition?> Tables() => Nodes.ConvertAll(node => node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new("scratch")));
+    }
+
     [Fact]
     public async Task Operations_should_rename_an_attribute_of_their_own_tables_on_every_node_and_leave_declared_ones_alone()
     {
@@ -99,7 +117,7 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
                 && replica.Streams!.Runs.Count() >= 2),
             "each node streams the database from both peers");
         var database = replicas[1];
-        var stamp = new Stamp(database.Now, database.Engine.Positions.Through.Keys.First(AgreedOrigin.Is));
+        var stamp = AgreedOrigin.LatestStampIn(database.Engine.Positions.Through);
         var row = new Change(new("pet"), KeyCodec.FromNumber(2), ChangeKind.Put, Records.Record(("id", 2), ("n", "2")));
         await database.CommitAsync(new CommitRequest.MergeRows([new CopiedChange(row, stamp)], new NodeName(Nodes[0].Address)));
 

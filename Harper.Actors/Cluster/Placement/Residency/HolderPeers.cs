@@ -282,6 +282,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private static string? LineOf(SpreadTable table) =>
         table.Definition?.Declaration?.Life.Line is > 0 and var line ? $"{BitConverter.DoubleToUInt64Bits(line):x}" : null;
 
+    /// <summary>Nodes apply a TRUNCATE at different times. The layouts from before it would make all replicas of the emptied table look restored.</summary>
+    private static bool IsSplitByTruncate(SpreadTable table, RoutingReport? report) => report?.Began > 0 && table.Began > 0 && report.Began != table.Began;
+
     private async Task PollAsync(NodeName peer, List<SpreadTable> tables, Polling polling, CancellationToken stopping)
     {
         var hasNews = false;
@@ -293,10 +296,11 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
                 var (before, now) = (HeardOf(peer, table), Stopwatch.GetTimestamp());
                 var shared = failure is null ? polling.Tables.Find(each => each.Table == table.Name) : null;
                 var told = shared?.Members.Split('/');
-                var isOther = told is [_, var line] && LineOf(table) is { } own && own != line;
+                var reported = failure is null ? polling.Reports.Find(each => each.Table == table.Name) : null;
+                var isOther = (told is [_, var line] && LineOf(table) is { } own && own != line) || IsSplitByTruncate(table, reported);
                 if (failure is null)
                 {
-                    var report = isOther ? null : polling.Reports.Find(each => each.Table == table.Name);
+                    var report = isOther ? null : reported;
                     hasNews |= table.Routed.Reports.GetValueOrDefault(peer) is var last && !ReferenceEquals(last, report) && last?.News != report?.News;
                     table.Routed.Hear(peer, report);
                 }

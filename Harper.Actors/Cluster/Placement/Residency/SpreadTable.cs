@@ -88,6 +88,9 @@ internal sealed class SpreadTable(
     public string Life => $"{database.Engine.Positions.Incarnation:N}{first.Incarnation:N}"
         + (Definition?.Routing is { Joined: > 0 and var joined } ? $"{BitConverter.DoubleToUInt64Bits(joined):x}" : "");
 
+    /// <inheritdoc cref="Core.Routing.RoutingReport.Began"/>
+    public double Began => (Definition ?? first).Declaration?.Life.Began ?? 0;
+
     public ResidencyFunction? Function => function();
 
     /// <summary>Null: not known, because the rows have not been checked since the start, a copy or a new rule.</summary>

@@ -167,6 +167,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
         return seen with
         {
             Life = Table.Life,
+            Began = Table.Began,
             Routing = routing,
             Walked = mayVouch && routing is not null && RoutingSteps.CountsAsWalked(routing, routed.HasWalked(routing)),
             IsBehind = routing is { IsRouted: true } && routed.IsBehind,

@@ -58,6 +58,9 @@ internal sealed record RoutingReport(TableName Table, string Life)
     /// <summary>What the node has seen of the runs of replicas, with its own last one. Null: it is of an earlier version, which knows no runs.</summary>
     public ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>>? Runs { get; init; }
 
+    /// <summary>When SQL created or last truncated the table. 0: it was not created by SQL, or the node runs an earlier release.</summary>
+    public double Began { get; init; }
+
     /// <summary>Changes with all that peers must hear at once, and not with the figures that every write moves.</summary>
     public ulong News => StableHash.Of((this with { PlacedTo = 0, Delivered = Delivered.Clear(), Records = 0, Runs = null }).Write().Span);
 
@@ -82,6 +85,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
             Types = from.AtEnd ? 0 : RoutingBytes.ReadId(ref from),
             Former = from.AtEnd ? FormerValues.NoNames : FormerValues.ReadNames(ref from),
             Runs = ReadRuns(ref from),
+            Began = from.AtEnd ? 0 : from.Double(),
         };
     }
 
@@ -106,6 +110,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
         if (Runs is null) return bytes.WrittenMemory;
         RoutingBytes.Write(to, Delivered.Clear());
         RoutingBytes.Write(to, Runs);
+        if (Began > 0) to.Double(Began);
         return bytes.WrittenMemory;
     }
 
