@@ -46,7 +46,7 @@ internal static class ReplicaErrors
                 + "Compare the clocks of the nodes. To serve without those rows until they are due, run accept_data_loss";
         }
 
-        if (positions is { Missing: null, Copy: null, Rest: null } && new ReplicaState(positions).HasPartialCommit)
+        if (positions.Missing is null && new ReplicaState(positions).AwaitsPartialCommit)
         {
             return $"Database '{database}' {Incomplete}, which has received only a part of a transaction: try again, or use another node. "
                 + "If no replica has that transaction any more, run accept_data_loss";

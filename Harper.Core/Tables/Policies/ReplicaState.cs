@@ -70,6 +70,9 @@ internal readonly record struct ReplicaState(ReplicationPositions Positions, lon
         }
     }
 
+    /// <summary>No running copy will bring the rest of the partial commit.</summary>
+    public bool AwaitsPartialCommit => Positions is { Copy: null, Rest: null } && HasPartialCommit;
+
     /// <summary>What this replica tells the receiver of a copy about itself.</summary>
     public MissingCause LacksAsSource => Allows(ReplicaUse.Copy) ? MissingCause.None : Positions.Missing!.Cause;
 

@@ -147,7 +147,7 @@ internal static class ReplicaTransitions
         var lostUpTo = lacksRows ? Math.Max(positions.LostUpTo, Math.Max(positions.Head, now)) : positions.LostUpTo;
 
         if (isByOperator) positions = positions with { AcceptedDamageUpTo = Math.Max(positions.AcceptedDamageUpTo, positions.DamagedUpTo) };
-        if (isByOperator && positions is { Copy: null, Rest: null } && new ReplicaState(positions).HasPartialCommit)
+        if (isByOperator && new ReplicaState(positions).AwaitsPartialCommit)
             lostUpTo = Math.Max(lostUpTo, AgreedOrigin.LatestIn(positions.Seen));
 
         // After an operator's decision a peer may still return, and its copy must remove what was deleted meanwhile.
