@@ -885,6 +885,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("968955917:Ddl,Trim,Purge,Join,Restore,Partitions,Crashes,DiskRollback,RaftLogs,Swarm")]
     // A restored node's copy took a peer's vector past a lost write. A third node then returned that write, and the peer never got it.
     [InlineData("962566102:Eventual,Snapshots,Trim,Purge,Verify,Join,Restore,Partitions,Stalls,Crashes,ClockJumps,ReadErrors,CounterRuns,Swarm")]
+    // A commit held a row lock while it waited for a rewrite, and no lock table saw the deadlock through that wait.
+    [InlineData("835502739:Ddl,LargeTransactions,Snapshots,SmallThresholds,Sql,RaftLogs,ActiveActive,Swarm,Publications")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -1,4 +1,5 @@
 using Harper.Core.Constraints;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 
 namespace Harper.Core.Commit;
@@ -36,11 +37,11 @@ internal readonly record struct WriteResult(CommitResult.Written? Written, Opera
 
     public static OperationError ErrorOf(CommitResult.Rejected rejected) => rejected.Reason switch
     {
-        _ when rejected.BlockedBy is { } intents => IntentConflict.Error(intents).As(rejected.Case ?? WriteCase.Unavailable),
+        _ when rejected is { State: IntentConflict.State, BlockedBy: { } intents } => IntentConflict.Error(intents).As(rejected.Case ?? WriteCase.Unavailable),
         _ when rejected is { State: { } state, Reason: not CommitRejection.Overloaded } =>
             new OperationError(ErrorOf(rejected with { State = null }).Status, rejected.Message) { Sql = (state, null), Violation = rejected.Violation },
         CommitRejection.KeyTaken or CommitRejection.StaleLoan => Replan(rejected.Message),
-        CommitRejection.Overloaded => Later(503, rejected.Message, 1, rejected.Case, rejected.State),
+        CommitRejection.Overloaded => Later(503, rejected.Message, 1, rejected.Case, rejected.State, rejected.BlockedBy),
         CommitRejection.Stopping => Later(503, rejected.Message, 5, rejected.Case),
         CommitRejection.NoRoom => Later(507, rejected.Message, 10, rejected.Case),
         CommitRejection.Late => new OperationError(408, rejected.Message),
@@ -58,8 +59,14 @@ internal readonly record struct WriteResult(CommitResult.Written? Written, Opera
 
     public CommitResult.Written OrThrow() => Error is null ? Written! : throw Error;
 
-    private static OperationError Later(int status, string reason, int seconds, WriteCase? outcome, string? state = null) =>
-        new(status, reason) { RetryAfterSeconds = seconds, Case = outcome ?? WriteCase.Unavailable, Sql = state is null ? null : (state, null) };
+    private static OperationError Later(int status, string reason, int seconds, WriteCase? outcome, string? state = null, TableName? blocker = null) =>
+        new(status, reason)
+        {
+            RetryAfterSeconds = seconds,
+            Case = outcome ?? WriteCase.Unavailable,
+            Sql = state is null ? null : (state, null),
+            BlockedBy = blocker,
+        };
 }
 
 internal enum ReplanCause : byte

@@ -53,7 +53,7 @@ public sealed class OperationError(int status, string message) : Exception(messa
 
     internal SqlDiagnostics? Diagnostics { get; init; }
 
-    /// <summary>The intent table of the large transaction for which the write has to wait.</summary>
+    /// <summary>The intent table of the large transaction, or the fence of the rewrite, for which the write has to wait.</summary>
     internal Identity.TableName? BlockedBy { get; init; }
 
     public static OperationError Bad(string message) => new(400, message);

@@ -86,4 +86,29 @@ public sealed class MixedConsistencySpecs(Sites sites) : IClassFixture<Sites>
         await RunAsync(first, "ROLLBACK");
         await survivor;
     }
+
+    [Fact]
+    public async Task A_deadlock_with_a_write_that_waits_for_a_rewrite_should_end()
+    {
+        await sites.PrepareAsync("CREATE TABLE price (n int) WITH (consistency = cluster); CREATE TABLE sale (n int)");
+        using PgProbe writer = await PgProbe.LogInAsync(sites.Shop.Address), rewriter = await PgProbe.LogInAsync(sites.Office.Address);
+        await RunAsync(writer, "BEGIN; LOCK price; INSERT INTO sale VALUES (1)");
+        await RunAsync(rewriter, "BEGIN; ALTER TABLE sale ALTER n TYPE text");
+
+        var (committing, locking) = (writer.AskAsync("COMMIT"), rewriter.AskAsync("LOCK price; ROLLBACK"));
+
+        Assert.Single(await Task.WhenAll(committing, locking), answer => answer.StartsWith("error 40P01", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_write_that_waits_for_a_rewrite_should_obey_lock_timeout()
+    {
+        const string Insert = "SET lock_timeout = 100; INSERT INTO visit VALUES (1)";
+        await sites.PrepareAsync("CREATE TABLE visit (n int)");
+        using var rewriter = await PgProbe.LogInAsync(sites.Office.Address);
+        await RunAsync(rewriter, "BEGIN; ALTER TABLE visit ALTER n TYPE text");
+
+        Assert.Contains("error 55P03", await AskAsync(sites.Shop, Insert));
+        await sites.PartitionedAsync(async () => Assert.Contains("error 55P03", await AskAsync(sites.Shop, Insert)));
+    }
 }

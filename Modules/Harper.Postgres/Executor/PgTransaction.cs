@@ -407,7 +407,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         async ValueTask<Attempt<Stamp>> AttemptAsync(RestartReason? reason)
         {
             if (reason == RestartReason.LockBusy) pending = await CheckDeferredAsync(caller, pending).ConfigureAwait(false);
-            else if (reason is not (null or RestartReason.IndexBuilding)) pending = await AgainAsync().ConfigureAwait(false);
+            else if (reason is not (null or RestartReason.IndexBuilding or RestartReason.TableRewriting)) pending = await AgainAsync().ConfigureAwait(false);
             return new(await StoreAsync(pending, caller, isOptimistic: !pending.Deferred.Waiting.IsEmpty).ConfigureAwait(false));
         }
     }

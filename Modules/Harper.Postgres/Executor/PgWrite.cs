@@ -78,7 +78,8 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
 
     /// <summary>After a conflict at its commit, a statement is no longer optimistic.</summary>
     private bool NeedsNewStrategy(RestartReason? reason) => reason is null or RestartReason.NewStrategy || (Steps is null
-        && reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey or RestartReason.IndexBuilding);
+        && reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey or RestartReason.IndexBuilding
+            or RestartReason.TableRewriting);
 
     private async ValueTask<PgStatementLocks> BeginAsync(bool isOptimistic, CancellationToken cancellation)
     {

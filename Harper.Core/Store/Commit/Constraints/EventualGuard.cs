@@ -1,4 +1,5 @@
 using Harper.Core.Constraints;
+using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Schema;
 
@@ -10,10 +11,10 @@ internal static class EventualGuard
     public static CommitResult.Rejected? Refuse(CommitGroup group, CommitRequest.Local request, TableDefinition table)
     {
         if (table.Declaration is not { Placement.IsByCluster: false }) return null;
-        if (IsFenced(group.State.Schema, table))
+        if (FenceOf(group.State.Schema, table) is { } fence)
         {
             var message = $"Nothing was written, because DDL is rewriting '{table.Name}': retry when this node has received its outcome";
-            return new(CommitRejection.Overloaded, message) { State = IndexNotReady.State };
+            return new(CommitRejection.Overloaded, message) { State = IndexNotReady.State, BlockedBy = fence };
         }
 
         if (table.HasLocalConstraints && request.Holders is { IsEverywhere: false })
@@ -26,10 +27,10 @@ internal static class EventualGuard
         CommitRejection.Overloaded,
         $"The constraints of '{table.Name}' depend on rows that this node may lack. {ReplicaErrors.Describe(group.State.Name, group.Positions)}");
 
-    private static bool IsFenced(DatabaseSchema schema, TableDefinition table)
+    private static TableName? FenceOf(DatabaseSchema schema, TableDefinition table)
     {
         for (var index = 0; index < schema.Fences.Count; index++)
-            if (schema.Fences[index].Name == table.Name.Value) return true;
-        return false;
+            if (schema.Fences[index].Name == table.Name.Value) return new TableName(schema.Fences[index].StagedAs!);
+        return null;
     }
 }

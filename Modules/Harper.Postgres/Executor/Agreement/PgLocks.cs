@@ -311,7 +311,7 @@ internal sealed partial class PgLocks(PgParts parts, PgTransaction transaction) 
     private static bool IsGranted(LockGrant? grant) => grant is { IsServed: false }
         ? throw PgError.NotServed("a lock while a node of an earlier version leads the cluster", "upgrade all voters") : grant is not null;
 
-    private static OperationError LockTimeout() => PgError.Of("55P03", "canceling statement due to lock timeout");
+    public static OperationError LockTimeout() => PgError.Of("55P03", "canceling statement due to lock timeout");
 
     private static OperationError ErrorOf(LockRefusal refusal) => refusal switch
     {

@@ -30,6 +30,9 @@ internal enum RestartReason
     /// <summary>A constraint needed an index that was still being built.</summary>
     IndexBuilding,
 
+    /// <summary>Another transaction was rewriting an eventually consistent table.</summary>
+    TableRewriting,
+
     /// <summary>Another session has drawn the sequence values that it had guessed.</summary>
     SequenceConflict,
 
@@ -89,8 +92,12 @@ internal static class Restarts
             {
                 var isConflict = reason is RestartReason.CommitConflict or RestartReason.DuplicateKey;
                 if (isConflict && TimeWorked() - workedBefore > parts.Sql.Operations.ReadDeadline) throw PgTransaction.Overtaken();
-                var waiting = reason == RestartReason.LockBusy ? transaction.IntentWaits.WaitAsync(error.BlockedBy!.Value, cancellation)
-                    : time.PauseAsync(isConflict ? NextPause() : IndexPause, cancellation);
+                var waiting = reason switch
+                {
+                    RestartReason.LockBusy => transaction.IntentWaits.WaitAsync(error.BlockedBy!.Value, cancellation),
+                    RestartReason.TableRewriting => transaction.Fences.WaitAsync(error, transaction.Settings.Timeout("lock_timeout"), cancellation),
+                    _ => time.PauseAsync(isConflict ? NextPause() : IndexPause, cancellation),
+                };
                 await waiting.ConfigureAwait(false);
                 if (!isConflict) workedBefore = TimeWorked();
                 continue;
@@ -110,7 +117,12 @@ internal static class Restarts
 
         RestartReason? ReasonFor(OperationError error)
         {
-            if (IndexNotReady.Is(error) && time.GetElapsedTime(began) < parts.Limits.LockWait) return RestartReason.IndexBuilding;
+            if (IndexNotReady.Is(error))
+            {
+                if (time.GetElapsedTime(began) >= parts.Limits.LockWait) return null;
+                return error.BlockedBy is null ? RestartReason.IndexBuilding : RestartReason.TableRewriting;
+            }
+
             if (error.BlockedBy is not null && ++restarts < MaxRestarts) return RestartReason.LockBusy;
             if (error.Status == 412) return RestartReason.CommitConflict;
             var isDuplicate = error.Status == 409 && PgError.StateOf(error) == "23505";

@@ -1,5 +1,6 @@
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Dispatch;
 using Harper.Actors.Operations;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
@@ -16,7 +17,7 @@ namespace Harper.Actors.Postgres;
 /// </summary>
 internal sealed class RewriteFences(PgParts parts, PgLocks locks)
 {
-    private static readonly TimeSpan ReleaseDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReleaseDeadline = TimeSpan.FromSeconds(5), RetryPause = TimeSpan.FromMilliseconds(250);
 
     private readonly List<Fence> _fences = [];
 
@@ -80,6 +81,45 @@ internal sealed class RewriteFences(PgParts parts, PgLocks locks)
         foreach (var fences in _fences.GroupBy(fence => fence.Database))
             await DropAsync([.. fences]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _fences.Clear();
+    }
+
+    /// <summary>Waits until the fence of another transaction is gone.</summary>
+    /// <param name="refusal">The error of the write that the fence has stopped. It is thrown if no lock may be awaited any longer.</param>
+    public async Task WaitAsync(OperationError refusal, TimeSpan? lockTimeout, CancellationToken cancellation)
+    {
+        var (fence, time) = (refusal.BlockedBy!.Value, parts.Sql.Time);
+        if (parts.Data.Databases.All.FirstOrDefault(IsFenced) is not { } database)
+        {
+            // The writer sees a fence before the readers do.
+            await time.PauseAsync(RetryPause, cancellation).ConfigureAwait(false);
+            return;
+        }
+
+        var began = time.GetTimestamp();
+        while (true)
+        {
+            await TryWaitForOwnerAsync(database.Name, fence, cancellation).ConfigureAwait(false);
+            if (await database.WaitUntilAsync(() => !IsFenced(database), RetryPause, cancellation).ConfigureAwait(false)) return;
+            var waited = time.GetElapsedTime(began);
+            if (waited >= lockTimeout) throw PgLocks.LockTimeout();
+            if (waited >= parts.Limits.LockWait) throw refusal;
+        }
+
+        bool IsFenced(IDatabaseHandle one) => one.Engine.Catalog.Hidden.ContainsKey(fence);
+    }
+
+    /// <summary>The owner may need a lock of this session, so the wait must be visible to deadlock detection.</summary>
+    private async Task TryWaitForOwnerAsync(DatabaseName database, TableName fence, CancellationToken cancellation)
+    {
+        if (locks.Cluster.IsCutOff) return;
+        try
+        {
+            await locks.WaitUntilFreeAsync(database, [WantedLock.OfIntents(database, fence, isOwner: false)], cancellation).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (error.Case == WriteCase.Unavailable)
+        {
+            // The outcome of the rewrite can arrive without the leader.
+        }
     }
 
     private static bool MayHaveHadLocalConstraints(DatabaseCatalog catalog, string name) => catalog.FindInLog(new TableName(name))?.Declaration switch

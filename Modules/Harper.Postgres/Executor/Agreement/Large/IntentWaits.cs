@@ -4,7 +4,6 @@ using Harper.Actors.Dispatch;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
-using Harper.Core.Sql.Postgres;
 
 namespace Harper.Actors.Postgres;
 
@@ -57,6 +56,6 @@ internal sealed class IntentWaits(PgParts parts, PgTransaction transaction)
         var database = parts.Data.Databases.Require(name, 404);
         var patience = transaction.Settings.Timeout("lock_timeout") ?? parts.Limits.LockWait;
         if (!await database.WaitUntilAsync(() => !database.Engine.Catalog.Hidden.ContainsKey(intents), patience, cancellation).ConfigureAwait(false))
-            throw PgError.Of("55P03", "canceling statement due to lock timeout");
+            throw PgLocks.LockTimeout();
     }
 }
