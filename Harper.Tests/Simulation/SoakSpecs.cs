@@ -8,12 +8,16 @@ namespace Harper.Tests.Simulation;
 /// <summary>What <c>./test.sh --soak</c> and <c>./test.sh --seed</c> run.</summary>
 public sealed class SoakSpecs
 {
+    private const int SearchedSeeds = 300_000;
+
     [LongRunFact]
     public void Fresh_seeds_should_pass()
     {
         var (campaign, clock) = (new Campaign(), Stopwatch.StartNew());
         var next = Random.Shared.Next(int.MaxValue / 2);
         var required = Enum.Parse<Feature>(Environment.GetEnvironmentVariable("HARPER_FEATURES") ?? nameof(Feature.None));
+        var isPossible = Enumerable.Range(next, SearchedSeeds).Any(seed => Setup.Of(seed).Features.HasFlag(required));
+        Assert.True(isPossible, $"None of {SearchedSeeds} seeds has all features that HARPER_FEATURES names: name fewer.");
         Parallel.For(0, Environment.ProcessorCount, _ =>
         {
             while (clock.Elapsed < LongRun.Budget)
@@ -25,7 +29,7 @@ public sealed class SoakSpecs
 
         var failures = campaign.DescribeFailures(shrinking: LongRun.Budget / 10);
         File.WriteAllText(Path.Combine(Campaign.Folder, "simulation.txt"), $"{failures}{campaign.Summary()}\n");
-        Assert.True(campaign.Histories > 0, "No seed has all features that HARPER_FEATURES names.");
+        Assert.True(campaign.Histories > 0, "The time was too short to find a seed with all features that HARPER_FEATURES names.");
         Assert.True(failures == "", "Some histories have failed: see simulation.txt among the results.");
     }
 
