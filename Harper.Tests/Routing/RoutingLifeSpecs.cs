@@ -179,6 +179,24 @@ public sealed class RoutingLifeSpecs
     }
 
     [Fact]
+    public async Task A_table_that_all_nodes_drop_and_create_again_should_raise_no_alarm()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, new { replicateTo = 1 });
+        for (var round = 0; round < 3; round++)
+        {
+            await InsertAsync(cluster[0]);
+            await UntilAsync(cluster, 2 * Rows);
+
+            await cluster[0].CallAsync(new { operation = "drop_table", table = "dog", replicated = true });
+            await cluster[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", replicateTo = 1 });
+
+            await cluster.UntilProvenAsync();
+            await UntilAsync(cluster, rows: 0);
+            Assert.All(cluster.Nodes, node => Assert.Null(RoutedCluster.Routed(node).Routing!.Loss));
+        }
+    }
+
+    [Fact]
     [RaisesAlarm("Some records of T lie only on")]
     public async Task Last_copies_behind_a_closed_direction_should_be_missed_aloud()
     {
