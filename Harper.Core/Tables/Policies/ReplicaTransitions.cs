@@ -78,9 +78,7 @@ internal static class ReplicaTransitions
         if (copy.SourceLacks == MissingCause.Repair) missing = missing with { Cause = MissingCause.Repair };
 
         // A newcomer that has not heard of any rows yet takes itself for complete.
-        var hadRows = missing.Cause == MissingCause.Repair
-            ? !WasEmptyAtRepair(positions, self)
-            : missing.Cause == MissingCause.Restore && !positions.Through.IsEmpty;
+        var hadRows = missing.Cause != MissingCause.Join && !KnowsNoWrites(positions, self);
         var isFromNewcomer = !isFromHarper && copy.Vector.IsEmpty && hadRows;
         if (isFromEdge || isFromNewcomer || copy.SourceLacks != MissingCause.None) return positions with { Missing = missing };
 
@@ -100,10 +98,14 @@ internal static class ReplicaTransitions
     private static bool HasRecoveredCommits(ReplicationPositions positions) =>
         positions is { Missing.LacksOnlyCommits: true, Copy: null } && !LacksEarlierCommits(positions);
 
-    /// <summary>Whether the replica had no write before its repair, and has received none since. A peer without rows is then as complete as any.</summary>
-    public static bool WasEmptyAtRepair(ReplicationPositions positions, NodeName self) =>
-        positions is { Missing: { Cause: MissingCause.Repair, Since: 0 }, SetBackAt: null or 0, Seen.IsEmpty: true }
-        && positions.Through.Keys.All(origin => origin == self && !PeerMarks.RecoversOwn(positions, self));
+    /// <summary>Whether a restored or repaired replica knows of no write. A peer without rows is then as complete as any.</summary>
+    public static bool KnowsNoWrites(ReplicationPositions positions, NodeName self) => positions switch
+    {
+        { Missing.Cause: MissingCause.Restore } => positions.Through.IsEmpty,
+        { Missing: { Cause: MissingCause.Repair, Since: 0 }, SetBackAt: null or 0, Seen.IsEmpty: true } =>
+            positions.Through.Keys.All(origin => origin == self && !PeerMarks.RecoversOwn(positions, self)),
+        _ => false,
+    };
 
     /// <summary>The replica needs no further copy, but still lacks the tables of the copied rows that wait for its clock (rule 8).</summary>
     public static ReplicationPositions OnRowsDeferred(ReplicationPositions positions, MissingRows lacked, IEnumerable<TableName> deferred)

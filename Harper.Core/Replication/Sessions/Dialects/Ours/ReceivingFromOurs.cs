@@ -44,7 +44,7 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
         || ReplicaTransitions.NeedsCopyFrom(
             step.Moment.Positions, step.Context.Peer, step.Context.Filter,
             hasRecovered: step.State.Theirs is { IsIncomplete: false } theirs && step.Copying.Completed == 0
-                && (theirs.Head > 0 || ReplicaTransitions.WasEmptyAtRepair(step.Moment.Positions, step.Context.Self)));
+                && (theirs.Head > 0 || ReplicaTransitions.KnowsNoWrites(step.Moment.Positions, step.Context.Self)));
 
     public override PlannedRequest PlanRequest(ReceivingSteps step, bool copy, double? from)
     {
