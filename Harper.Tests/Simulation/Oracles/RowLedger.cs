@@ -82,8 +82,9 @@ internal sealed class RowLedger(TableName table)
     }
 
     /// <summary>The last put or delete that a node has acknowledged; default: none.</summary>
-    public Stamp LastReplacedBy(NodeName node, RecordKey key) =>
-        EntriesOf(key).FindLast(entry => entry is { IsInDoubt: false, Write.Replaces: true } && entry.Stamp.Origin == node)?.Stamp ?? default;
+    public (Stamp Stamp, bool IsDelete) LastReplacedBy(NodeName node, RecordKey key) =>
+        EntriesOf(key).FindLast(entry => entry is { IsInDoubt: false, Write.Replaces: true } && entry.Stamp.Origin == node) is { } last
+            ? (last.Stamp, last.Write.Mode == WriteMode.Delete) : default;
 
     public string? FindDifference(SimulatedNode node)
     {

@@ -244,8 +244,10 @@ internal sealed class FullyShardedWorkload : Workload
             if (numbers[i] >= FirstPermanent && !MayLackRows && !(found[i] is { Alive: true } row && PartialRow.IsWhole(row.Value)))
                 Assert.Fail($"A read returns a sharded row without its base\n{holder.Self}: {_ledger.StoryOf(keys[i])}");
 
-            // A tombstone may be purged, and has no place where an attribute decides.
-            if (Setup.Has(Feature.Purge) || MayBeStale || found[i] is null || found[i]!.Base >= own[i]) continue;
+            if (Setup.Has(Feature.Purge) || MayBeStale || found[i] is not { } read || read.Base >= own[i].Stamp) continue;
+
+            // A tombstone has no fixed replicas if an attribute decides the placement. It would not change a row of later patches.
+            if (own[i].IsDelete && read.Stamps.All(stamp => stamp > own[i].Stamp) && read.Base == default) continue;
             Assert.Fail($"A read misses its node's own write\n{holder.Self} read ({RowText.Of(found[i])}): {_ledger.StoryOf(keys[i])}");
         }
     }
