@@ -887,6 +887,13 @@ public sealed class RegressionSeedSpecs
     [InlineData("962566102:Eventual,Snapshots,Trim,Purge,Verify,Join,Restore,Partitions,Stalls,Crashes,ClockJumps,ReadErrors,CounterRuns,Swarm")]
     // A commit held a row lock while it waited for a rewrite, and no lock table saw the deadlock through that wait.
     [InlineData("835502739:Ddl,LargeTransactions,Snapshots,SmallThresholds,Sql,RaftLogs,ActiveActive,Swarm,Publications")]
+    // A restored edge had copied an empty database from an incomplete hub, and did not ask again when that hub was complete.
+    [InlineData("290458945:Edges,SmallThresholds,Trim,Purge,Resync,Verify,Join,Restore,FilterChanges,Partitions,Stalls,Crashes,Swarm")]
+    // The oracle demanded an unreachable tombstone below a later patch, although the read had the right value.
+    [InlineData("974621816:Expiry,FullySharded,ShardByValue,GeoPinned,OldRelease,Trim,Verify,Join,Restore,Partitions")]
+    // A hub's rejection of a lost write removed a withheld write that the rolled-back edge had made below its version.
+    [InlineData("154178102:Edges,Snapshots,SmallThresholds,Trim,Purge,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,NodeLoss,WithheldWrites,Sql,"
+        + "Swarm,Publications")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

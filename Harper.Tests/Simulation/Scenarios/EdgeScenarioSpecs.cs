@@ -111,6 +111,45 @@ public sealed class EdgeScenarioSpecs
             ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Delete)]);
         });
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_rolled_back_edge_should_keep_a_withheld_write_below_the_version_of_a_lost_one(bool wasAccepted, bool isRepaired) =>
+        Scenario.Run(Feature.Edges | Feature.WithheldWrites | Feature.DiskRollback | Feature.Corruption | Feature.ClockJumps, 2, (_, cluster) =>
+        {
+            var edge = cluster.Nodes[^1];
+            var hub = (SimulatedNode)edge.Hubs[0];
+            var ledger = new RowLedger(WithheldWriteWorkload.Table);
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, edge.Index % EdgeWorkload.Stores), ("open", 0));
+            Write(hub, put);
+            var disk = edge.Backup();
+            if (wasAccepted) Write(hub, ClientWrite.Of(1, WriteMode.Update, ("open", 1)));
+            Write(edge, ClientWrite.Of(1, WriteMode.Update, ("open", 1), ("lost", 1)));
+            if (wasAccepted) Write(hub, ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, EdgeWorkload.Stores)));
+
+            cluster.Isolate(edge);
+            edge.Skew -= 90 * SimulatedCluster.Second;
+            cluster.Restart(edge, () => edge.SetBack(disk));
+            Write(edge, ClientWrite.Of(1, WriteMode.Update, ("withheld", 1)));
+            if (isRepaired) cluster.Restart(edge, () => Scenario.RepairWithoutLoss(edge));
+            cluster.Heal();
+            for (var round = 0; round < 10; round++) cluster.Pass(3000);
+
+            Assert.Equal("1", RowText.ValueOf(RowText.Of(RowText.Stored(edge, ledger.Table, put.Key)), "withheld"));
+
+            // The workload's own oracle does not know this row.
+            edge.Skew += 90 * SimulatedCluster.Second;
+            Write(edge, ClientWrite.Of(1, WriteMode.Delete));
+
+            void Write(SimulatedNode node, ClientWrite write)
+            {
+                ledger.Send(node, [write]);
+                cluster.Pass(3000);
+                cluster.Pass(3000);
+            }
+        });
+
     /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>
     [Fact]
     public void An_edge_that_has_missed_a_delete_should_not_bring_its_row_back_through_a_repaired_hub() =>

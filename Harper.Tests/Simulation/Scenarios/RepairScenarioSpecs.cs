@@ -71,7 +71,7 @@ public sealed class RepairScenarioSpecs
             }
             else
             {
-                cluster.Restart(edge, () => RepairWithoutLoss(edge));
+                cluster.Restart(edge, () => Scenario.RepairWithoutLoss(edge));
             }
 
             cluster.Cores.ForEach(node => Repair(cluster, node));
@@ -117,10 +117,4 @@ public sealed class RepairScenarioSpecs
         });
 
     private static void Repair(SimulatedCluster cluster, SimulatedNode node) => cluster.Restart(node, () => node.Corrupt(crashes: false));
-
-    private static void RepairWithoutLoss(SimulatedNode node)
-    {
-        Harper.Core.Mending.DatabaseMending.Mend(node.Disk.Files, node.Name, node.Self, Guid.NewGuid, [], [], []);
-        node.SetBack(node.Backup());
-    }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Harper.Core.Mending;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -21,6 +22,12 @@ internal static class Scenario
             File.WriteAllText(file, trace.ToString());
             Assert.Fail($"{history}\nTrace: {file}\n{history.Cluster.LastNotes}");
         }
+    }
+
+    public static void RepairWithoutLoss(SimulatedNode node)
+    {
+        DatabaseMending.Mend(node.Disk.Files, node.Name, node.Self, Guid.NewGuid, [], [], []);
+        node.SetBack(node.Backup());
     }
 
     /// <summary>Lets enough time and rounds pass for these nodes to purge all that was deleted so far.</summary>

@@ -240,7 +240,7 @@ internal static class EdgeResolution
         var mayBeOutdated = isBack && !table.Rules.StoresWholeRows && group.Positions.Copy?.Source != request.Via;
         if (mayBeOutdated) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
 
-        if (stamp.Origin == group.State.Self) receipt = stamp.Version;
+        receipt = GivenMarks.ReceiptFor(group, current, stamp.Origin == group.State.Self ? stamp.Version : receipt);
         if (GivenMarks.HasLocalWrite(group, row, request, receipt)) return false;
 
         // The hub has not had the change that gives the row away. It will speak again, and until then a copy may need the row to bring that change.

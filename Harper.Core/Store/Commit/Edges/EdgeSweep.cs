@@ -54,7 +54,7 @@ internal static class EdgeSweep
                 continue;
             }
 
-            var receipt = sweep.Receipts.GetValueOrDefault(key);
+            var receipt = GivenMarks.ReceiptFor(group, current, sweep.Receipts.GetValueOrDefault(key));
             if (GivenMarks.HasLocalWrite(group, row, request, receipt)) continue;
             if (GivenMarks.AwaitsStream(group, row, receipt, sweep.Vector.GetValueOrDefault(group.State.Self))) continue;
             if (HasWriteBelowLostOnes(group, request, current, receipt))
