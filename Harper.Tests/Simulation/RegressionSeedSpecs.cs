@@ -894,6 +894,11 @@ public sealed class RegressionSeedSpecs
     // A hub's rejection of a lost write removed a withheld write that the rolled-back edge had made below its version.
     [InlineData("154178102:Edges,Snapshots,SmallThresholds,Trim,Purge,Partitions,Crashes,ClockJumps,Corruption,DiskRollback,NodeLoss,WithheldWrites,Sql,"
         + "Swarm,Publications")]
+    // A restored hub took a released row in its peer's copy for one that it had purged, and its own copy then removed the row from that peer.
+    [InlineData("858566853:Eventual,Edges,Trim,Purge,Restore,Partitions,Crashes,ClockJumps,ReadErrors,DiskRollback,NodeLoss,WithheldWrites,Swarm")]
+    // The oracle demanded a write that an edge had quarantined, although a restore of that edge had discarded the quarantine.
+    [InlineData("1028891202:Edges,SmallThresholds,Trim,Purge,Restore,FilterChanges,Partitions,Stalls,Crashes,Corruption,WithheldWrites,LocalQuorum,"
+        + "EventualUpdates,RaftLogs,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

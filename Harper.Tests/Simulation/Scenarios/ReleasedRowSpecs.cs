@@ -81,6 +81,33 @@ public sealed class ReleasedRowSpecs
             CopyFromPeersAndCheck(restored, [.. _cluster.Cores.Except([_hub, restored])]);
         });
 
+    /// <summary>The hub has not purged as far as the restored node, which therefore suspects it of a rollback.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restored_node_should_not_lose_a_row_that_was_released_after_its_backup(bool changesFilter) =>
+        Run(Feature.Drain, () =>
+        {
+            var restored = _cluster.Cores[^1];
+            _ledger.Send(_edge, [_withheld]);
+            DeleteAnotherRow(isPurged: false);
+            Scenario.Purge(_cluster, [restored]);
+            var backup = restored.Backup();
+            if (changesFilter) _cluster.Get<EdgeWorkload>().SetFilter(_edge, [_store, EdgeWorkload.Stores]);
+            else Release();
+            _cluster.Until("the row is released", () => RowText.Stored(restored, _ledger.Table, _withheld.Key) is { Alive: true });
+            Assert.True(restored.Engine.Positions.Settled.ContainsKey(_edge.Self));
+            _cluster.Pass(3000);
+
+            _cluster.Isolate(restored);
+            _cluster.Restart(restored, () => restored.Restore(backup));
+            Connect(restored, _hub);
+            _cluster.Until("the copy has ended", () => restored.Replica.ServesAllReads);
+
+            if (changesFilter) Assert.Equal(_withheld.Key, Assert.Single(restored.Engine.ReadQuarantine(10)).Transaction.Changes[0].Key);
+            else Assert.Null(_ledger.FindDifference(restored));
+        });
+
     private void Run(Feature more, Action script) =>
         Scenario.Run(Feature.Edges | Feature.Purge | Feature.Restore | more, 4, (_, cluster) =>
         {

@@ -218,7 +218,7 @@ internal static class LateWrites
         (IsFilteredEdge(group, row, origin) || !RepeatedChanges.IsOurs(group, origin)) && MayRelay(group, origin);
 
     /// <summary>Raft commits keep their order, and a Harper node would count a repeated increment again.</summary>
-    private static bool MayRelay(CommitGroup group, NodeName origin) => !Agreement.AgreedOrigin.Is(origin) && !WholeRowRules.IsInMixedCluster(group);
+    public static bool MayRelay(CommitGroup group, NodeName origin) => !Agreement.AgreedOrigin.Is(origin) && !WholeRowRules.IsInMixedCluster(group);
 
     public static bool IsFilteredEdge(CommitGroup group, PendingRow row, NodeName origin) =>
         group.Positions.FilterOfEdge(origin)?.Limits(row.Table.Name, toEdge: false) == true && row.Table.Rules.StoresWholeRows;

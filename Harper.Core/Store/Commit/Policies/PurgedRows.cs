@@ -1,3 +1,4 @@
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Records;
@@ -12,6 +13,11 @@ namespace Harper.Core.Commit;
 /// </summary>
 internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSourceStale)
 {
+    private (PendingRow? Row, AbsenceCause Cause) _judged;
+
+    /// <summary>Nothing shows that the source has missed a delete, but this node cannot rule it out.</summary>
+    private bool IsOnlySuspected { get; init; }
+
     /// <summary>Null: nothing was purged here, or the rows come by another path.</summary>
     public static PurgedRows? In(CommitGroup group, NodeName source, CopyCursor? copy, CommitRequest.MergeRows? compared)
     {
@@ -37,7 +43,7 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
             // After a rollback, the source may have copied from another rolled-back node, whose vector passes over lost deletes.
             var hasNewIncarnation = PeerMarks.HasNewIncarnation(group.Positions, source, copy.SourceIncarnation);
 
-            return new(group, source, isStale || (lacksPurges && (!isEstablished || hasNewIncarnation)));
+            return new(group, source, isStale || (lacksPurges && (!isEstablished || hasNewIncarnation))) { IsOnlySuspected = !isStale };
         }
 
         // An earlier release names only the origins for which it can vouch, so the others do not count as behind.
@@ -53,7 +59,20 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
         var purged = new PurgedRows(group, source, isSourceStale: false);
         var changes = RowChanges.Of(table.Name, row.Key, given).ToList();
         var removed = changes.RemoveAll(copied => purged.WouldResurrect(row, copied));
-        return removed == 0 ? given : Edges.EdgeResolution.Merged(table, null, changes);
+        return removed == 0 ? given : EdgeResolution.Merged(table, null, changes);
+    }
+
+    /// <summary>Decides on one copied change. Quarantines one that may never have been here.</summary>
+    /// <param name="changes">That change, and all that follow it in its chunk.</param>
+    public bool LeavesOut(PendingRow row, ReadOnlySpan<CopiedChange> changes)
+    {
+        if (!WouldResurrect(row, changes[0])) return false;
+        if (changes[0].Change.Kind == ChangeKind.Delete) return true;
+        if (_judged.Row != row) _judged = (row, WithheldRows.CauseOfAbsence(group, row, RowHealing.OfOneRow(changes)));
+
+        // A source that is known to be stale may have any number of deleted rows.
+        if (_judged.Cause == AbsenceCause.Unknown && IsOnlySuspected) QuarantineResolution.SetDoubtedAside(group, changes[0], source, WithheldRows.Reason);
+        return _judged.Cause != AbsenceCause.Withheld;
     }
 
     public bool WouldResurrect(PendingRow row, in CopiedChange copied)

@@ -204,7 +204,7 @@ internal static class CopyResolution
                     if (table.Definition.DroppedUpTo is > 0 and var dropped && stamp.Version <= dropped) continue;
                     if (copy is not null && TableRenames.IsRenamedSince(table.Definition, copy)) continue;
                     var row = group.Find(table, copied.Change.Key);
-                    if (UndecidedWrite.LeavesOut(group, row, stamp) || purged?.WouldResurrect(row, copied) == true) continue;
+                    if (UndecidedWrite.LeavesOut(group, row, stamp) || purged?.LeavesOut(row, changes.AsSpan()[i..]) == true) continue;
                     var before = row.Current;
                     DroppedColumnValues.SaveCopied(group, row, copied);
                     Conflicts.RepeatedKeys.OnCopied(group, row, ofRow, copy);
