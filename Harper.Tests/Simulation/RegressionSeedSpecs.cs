@@ -899,6 +899,8 @@ public sealed class RegressionSeedSpecs
     // The oracle demanded a write that an edge had quarantined, although a restore of that edge had discarded the quarantine.
     [InlineData("1028891202:Edges,SmallThresholds,Trim,Purge,Restore,FilterChanges,Partitions,Stalls,Crashes,Corruption,WithheldWrites,LocalQuorum,"
         + "EventualUpdates,RaftLogs,Swarm")]
+    // A repaired edge took an earlier start for a possible rollback, and so kept a deleted row that it had restored from its log.
+    [InlineData("359820586:Edges,Snapshots,Purge,Partitions,ReadErrors,Corruption,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

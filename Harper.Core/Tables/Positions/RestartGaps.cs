@@ -34,6 +34,9 @@ internal sealed record RestartGaps(ImmutableArray<(double After, double Before)>
     /// <summary>Removes the versions that are known to be lost, so that they start no second recovery.</summary>
     public RestartGaps Above(double version) => new([.. Ranges.Select(gap => (Math.Max(gap.After, version), gap.Before))]);
 
+    /// <summary>Leaves out the starts that a peer's confirmation has shown to follow no rollback.</summary>
+    public RestartGaps WithPossibleLoss(double confirmed) => new(Ranges.RemoveAll(gap => gap.After < gap.Before && gap.Before <= confirmed));
+
     /// <summary>The first position of the earliest start beyond this position. Infinity: there was none.</summary>
     public double FirstStartAfter(double position) =>
         Ranges.Select(gap => gap.Before).Where(first => first > position).DefaultIfEmpty(double.PositiveInfinity).Min();

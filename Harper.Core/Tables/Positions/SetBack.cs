@@ -59,8 +59,8 @@ public static class SetBack
                 Given = before.Given.TryGetValue(hub, out var given) ? repaired.Given.SetItem(hub, given) : repaired.Given,
                 GivenWhole = before.GivenWhole,
 
-                // An earlier rollback may still be unnoticed, and only these ranges show which writes it has put below lost ones.
-                RestartGaps = before.RestartGaps,
+                // Only these ranges show which writes an earlier rollback has put below lost ones.
+                RestartGaps = before.RestartGaps.WithPossibleLoss(confirmed: before.Confirmed.Values.DefaultIfEmpty().Max()),
 
                 // Each hub must still send the filtered tables again.
                 Taken = repaired.Taken.SetItem(hub, TableFilter.AllBut(filter.Tables)),
