@@ -901,6 +901,8 @@ public sealed class RegressionSeedSpecs
         + "EventualUpdates,RaftLogs,Swarm")]
     // A repaired edge took an earlier start for a possible rollback, and so kept a deleted row that it had restored from its log.
     [InlineData("359820586:Edges,Snapshots,Purge,Partitions,ReadErrors,Corruption,Swarm")]
+    // The oracle demanded a write that a hub had rejected and quarantined, although a restore of that hub had discarded the quarantine.
+    [InlineData("736935807:Eventual,Edges,Purge,Join,Restore,Partitions,Crashes,ReadErrors,WithheldWrites,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

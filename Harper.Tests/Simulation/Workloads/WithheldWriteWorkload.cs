@@ -39,9 +39,10 @@ internal sealed class WithheldWriteWorkload(SimulatedCluster cluster) : Workload
         foreach (var entry in _acknowledged.Where(entry => entry.Node.Role != NodeRole.Edge))
             entry.IsInDoubt |= !entry.IsReplicated && isAtRisk(Table, entry.Stamp);
 
-        // An edge has reported the writes in its own quarantine, and loses that with its files.
-        var reported = QuarantineOf(Nodes.FindAll(node => node is { Role: NodeRole.Edge, HasLostFiles: true }));
-        foreach (var entry in _acknowledged) entry.IsInDoubt |= reported.Exists(transaction => Contains(transaction, entry));
+        // A node has reported the edges' writes in its quarantine, and loses that with its files.
+        var reported = QuarantineOf(Nodes.FindAll(node => node.HasLostFiles));
+        foreach (var entry in _acknowledged.Where(entry => entry.Node.Role == NodeRole.Edge))
+            entry.IsInDoubt |= reported.Exists(transaction => Contains(transaction, entry));
     }
 
     /// <summary>A vector also passes over withheld writes, so only the rows and quarantines tell whether a copy of an edge's write is left.</summary>
