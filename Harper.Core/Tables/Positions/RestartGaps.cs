@@ -34,10 +34,14 @@ internal sealed record RestartGaps(ImmutableArray<(double After, double Before)>
     /// <summary>Removes the versions that are known to be lost, so that they start no second recovery.</summary>
     public RestartGaps Above(double version) => new([.. Ranges.Select(gap => (Math.Max(gap.After, version), gap.Before))]);
 
-    /// <summary>Leaves out the starts that a peer's confirmation has shown to follow no rollback.</summary>
-    public RestartGaps WithPossibleLoss(double confirmed) => new(Ranges.RemoveAll(gap => gap.After < gap.Before && gap.Before <= confirmed));
+    /// <summary>Leaves out the ranges that a peer's confirmation has passed. A range of no length, which is no start, keeps <see cref="LostUpTo"/>.</summary>
+    public RestartGaps Unconfirmed(double confirmed)
+    {
+        var (open, lost) = (Ranges.RemoveAll(gap => Math.Max(gap.After, gap.Before) <= confirmed), LostUpTo);
+        return new(lost > 0 && lost <= confirmed ? open.Insert(0, (lost, lost)) : open);
+    }
 
     /// <summary>The first position of the earliest start beyond this position. Infinity: there was none.</summary>
     public double FirstStartAfter(double position) =>
-        Ranges.Select(gap => gap.Before).Where(first => first > position).DefaultIfEmpty(double.PositiveInfinity).Min();
+        Ranges.Where(gap => gap.Before > position && gap.Before != gap.After).Select(gap => gap.Before).DefaultIfEmpty(double.PositiveInfinity).Min();
 }

@@ -60,7 +60,7 @@ public static class SetBack
                 GivenWhole = before.GivenWhole,
 
                 // Only these ranges show which writes an earlier rollback has put below lost ones.
-                RestartGaps = before.RestartGaps.WithPossibleLoss(confirmed: before.Confirmed.Values.DefaultIfEmpty().Max()),
+                RestartGaps = before.RestartGaps.Unconfirmed(before.Confirmed.Values.DefaultIfEmpty().Max()),
 
                 // Each hub must still send the filtered tables again.
                 Taken = repaired.Taken.SetItem(hub, TableFilter.AllBut(filter.Tables)),

@@ -112,10 +112,11 @@ public sealed class EdgeScenarioSpecs
         });
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public void A_rolled_back_edge_should_keep_a_withheld_write_below_the_version_of_a_lost_one(bool wasAccepted, bool isRepaired) =>
+    [InlineData(false, false, false)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    [InlineData(false, false, true)]
+    public void A_rolled_back_edge_should_keep_a_withheld_write_below_the_version_of_a_lost_one(bool wasAccepted, bool isRepaired, bool isRepairedLater) =>
         Scenario.Run(Feature.Edges | Feature.WithheldWrites | Feature.DiskRollback | Feature.Corruption | Feature.ClockJumps, 2, (_, cluster) =>
         {
             var edge = cluster.Nodes[^1];
@@ -134,7 +135,11 @@ public sealed class EdgeScenarioSpecs
             Write(edge, ClientWrite.Of(1, WriteMode.Update, ("withheld", 1)));
             if (isRepaired) cluster.Restart(edge, () => Scenario.RepairWithoutLoss(edge));
             cluster.Heal();
-            for (var round = 0; round < 10; round++) cluster.Pass(3000);
+            for (var round = 0; round < 20; round++)
+            {
+                if (isRepairedLater && round == 10) cluster.Restart(edge, () => Scenario.RepairWithoutLoss(edge));
+                cluster.Pass(3000);
+            }
 
             Assert.Equal("1", RowText.ValueOf(RowText.Of(RowText.Stored(edge, ledger.Table, put.Key)), "withheld"));
 
