@@ -126,8 +126,9 @@ internal sealed class Deployments(
         ComponentChange change, StagedPackage package, string? installCommand, Func<RecordFile, bool>? isLoadedElsewhere, CancellationToken cancellation) =>
         InTurnAsync("deploying", change.Name, async () =>
     {
-        var (name, known, files) = (change.Name, store[change.Name], FileTree.Of(package.Folder));
-        if (change.Given?.IsLaterThan(known.Shared) == false) return change.Given == known.Shared ? new Deployed(known, null, []) : null;
+        var (name, known) = (change.Name, store[change.Name]);
+        if (change.Given?.IsLaterThan(known.Shared) == false) return change.Given == known.Shared ? Repeated(name) : null;
+        var files = FileTree.Of(package.Folder);
         var (version, archive) = (files.Version(), change.IsShared ? ComponentArchive.Pack(files) : null);
         if (change.Given is { } given && given.Version != version) throw OperationError.Bad($"The files that came are not those of version {given.Version}");
         var state = new ComponentState
@@ -195,6 +196,10 @@ internal sealed class Deployments(
     /// <summary>Failures are noted outside the turns, so another peer's attempt may have succeeded already.</summary>
     private string? WhyMissed(string name) =>
         _missed.TryGetValue(name, out var missed) && missed.Version.IsLaterThan(store[name].Shared) ? missed.Problem : null;
+
+    /// <summary>A catch-up can overtake a deployment. If that has saved the version but failed to run it, the sender must hear so.</summary>
+    private Deployed Repeated(string name) =>
+        _problems.TryGetValue(name, out var problem) ? throw new OperationError(500, problem) : new Deployed(store[name], null, []);
 
     private void ScheduleRetry(string name)
     {

@@ -1,6 +1,8 @@
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Positions;
+using Harper.Host.Components;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -67,6 +69,7 @@ public sealed class ClusterDeploymentSpecs : IAsyncLifetime
         Assert.Contains(Alarm, await _b.TryAsync(new { operation = "cluster_status" }));
         Assert.False((bool)(await _a.StatusAsync("dogs"))["in_step"]!);
         Assert.Equal(!isSaved, await _b.Host.Deployments.RetryAsync(default));
+        if (isSaved) Assert.Contains("the disk is full", (await Assert.ThrowsAsync<OperationError>(RepeatAsync)).Message);
 
         database.SchemaChanged -= FillDisk;
         database.Refusal.Failure = null;
@@ -76,6 +79,13 @@ public sealed class ClusterDeploymentSpecs : IAsyncLifetime
         Assert.True((bool)(await _a.StatusAsync("dogs"))["in_step"]!);
 
         void FillDisk(IDatabaseHandle _) => database.Refusal.Failure = "the disk is full";
+
+        // A peer's catch-up can overtake the deployment itself, which then brings a version that is already saved.
+        async Task RepeatAsync()
+        {
+            var change = new ComponentChange("dogs", IsFromPeer: true, IsShared: true, Assert.Single(_b.Host.Deployments.Report()).Shared);
+            await _b.Host.Deployments.DeployAsync(change, package: null!, null, null, default);
+        }
 
         static object Declaring(string rest) =>
             new Application { ["schema.graphql"] = $"type Dog @table(replicate: false) {rest}" }.Deployment("dogs", replicated: true);
