@@ -903,6 +903,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("359820586:Edges,Snapshots,Purge,Partitions,ReadErrors,Corruption,Swarm")]
     // The oracle demanded a write that a hub had rejected and quarantined, although a restore of that hub had discarded the quarantine.
     [InlineData("736935807:Eventual,Edges,Purge,Join,Restore,Partitions,Crashes,ReadErrors,WithheldWrites,Swarm")]
+    // A repaired edge's copy took the vector of a rolled-back hub past a purged delete, and so hid that rollback.
+    [InlineData("102970939:Eventual,Edges,Trim,Purge,Resync,Verify,FilterChanges,Corruption,DiskRollback,WithheldWrites,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -137,6 +137,10 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
         return wasMember && (isBehind || PeerMarks.HasLostOf(receiver, source));
     }
 
+    /// <summary>Whether the source's copy from before its recovery may have hidden a rollback, by taking the receiver's vector past purged deletes.</summary>
+    public bool MayHaveHiddenRollbackOf(ReplicationPositions receiver, NodeName source, Guid incarnation) =>
+        !IsStale && PeerMarks.HasNewIncarnation(receiver, source, incarnation) && HasUncheckedCopy(receiver, source);
+
     /// <summary>The version from which on the source lacks only deleted rows of a table.</summary>
     public double CompleteFrom(TableName table) => Math.Max(RecreatedAt.GetValueOrDefault(table), LostUpTo > 0 ? Math.BitIncrement(LostUpTo) : 0);
 
@@ -156,15 +160,18 @@ internal sealed record PurgeState(ImmutableDictionary<NodeName, double> PurgedTo
         var hasRecovered = PeerMarks.HasNewIncarnation(receiver, source, incarnation);
 
         // A recovered source has forgotten the acknowledgements, but a receiver that knew its former incarnation was a member.
-        if (hasRecovered && (CopiedAndPurgedTo(source) > 0 || AheadOf(receiver).Any())) return true;
-        return (hasRecovered || !IsAcknowledged) && PurgedTo.Keys
-            .Any(origin => CopiedAndPurgedTo(origin) > receiver.Settled.GetValueOrDefault(origin).Through);
+        if (hasRecovered && (CopiedAndPurgedTo(receiver, source) > 0 || AheadOf(receiver).Any())) return true;
+        return (hasRecovered || !IsAcknowledged) && PurgedTo.Keys.Any(origin => HasUncheckedCopy(receiver, origin));
+    }
 
-        double CopiedAndPurgedTo(NodeName origin)
-        {
-            var copiedTo = receiver.CopiedAt.ContainsKey(origin) ? receiver.Floor.GetValueOrDefault(origin) : 0;
-            return Math.Min(copiedTo, PurgedTo.GetValueOrDefault(origin));
-        }
+    /// <summary>Whether a copy has taken the receiver's vector past this source's purges, and the receiver has not purged that far itself.</summary>
+    private bool HasUncheckedCopy(ReplicationPositions receiver, NodeName origin) =>
+        CopiedAndPurgedTo(receiver, origin) > receiver.Settled.GetValueOrDefault(origin).Through;
+
+    private double CopiedAndPurgedTo(ReplicationPositions receiver, NodeName origin)
+    {
+        var copiedTo = receiver.CopiedAt.ContainsKey(origin) ? receiver.Floor.GetValueOrDefault(origin) : 0;
+        return Math.Min(copiedTo, PurgedTo.GetValueOrDefault(origin));
     }
 
     private static bool IsCurrent(ReplicationPositions positions, KeyValuePair<NodeName, Guid> peer) =>

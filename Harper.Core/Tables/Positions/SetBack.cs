@@ -143,7 +143,8 @@ public static class SetBack
     {
         if (positions.SetBackAt is not null || positions.FilterOfEdge(copy.Source) is null || copy.Purges is not { } purges) return positions;
         var purgedTo = purges.PurgedTo.Values.DefaultIfEmpty().Max();
-        if (purgedTo <= 0 || !purges.ShowsRollbackOf(before, copy.Source)) return positions;
+        var mayBeRolledBack = purges.ShowsRollbackOf(before, copy.Source) || purges.MayHaveHiddenRollbackOf(before, copy.Source, copy.SourceIncarnation);
+        if (purgedTo <= 0 || !mayBeRolledBack) return positions;
 
         var sources = SourcesOf(positions).Where(peer => positions.FilterOfEdge(peer) is null).ToList();
         if (sources is []) return positions;
