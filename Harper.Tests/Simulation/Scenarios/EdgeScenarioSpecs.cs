@@ -155,6 +155,52 @@ public sealed class EdgeScenarioSpecs
             }
         });
 
+    /// <param name="movesAfter">The steps from the reconnection until the hub moves the row out of the edge's filter.</param>
+    [Theory]
+    [MemberData(nameof(Moves))]
+    public void A_withheld_write_should_survive_the_return_of_a_lost_write_with_a_higher_version(bool isClosed, int movesAfter) =>
+        Scenario.Run(Feature.Edges | Feature.WithheldWrites | Feature.DiskRollback | Feature.ClockJumps, 4, (_, cluster) =>
+        {
+            var edge = cluster.Nodes[^1];
+            var hub = (SimulatedNode)edge.Hubs[0];
+            var ledger = new RowLedger(WithheldWriteWorkload.Table);
+            var put = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, edge.Index % EdgeWorkload.Stores), ("open", 0));
+            Write(hub, put);
+            var disk = edge.Backup();
+            Write(hub, ClientWrite.Of(1, WriteMode.Update, ("open", 1)));
+            Write(edge, ClientWrite.Of(1, WriteMode.Update, ("lost", 1)));
+            if (isClosed) Write(hub, ClientWrite.Of(1, WriteMode.Update, ("open", 0)));
+
+            cluster.Isolate(edge);
+            edge.Skew -= 90 * SimulatedCluster.Second;
+            cluster.Restart(edge, () => edge.SetBack(disk));
+            Write(edge, ClientWrite.Of(1, WriteMode.Update, ("withheld", 1)));
+            cluster.Heal();
+            cluster.Until("the lost write has returned", () => Has(edge, "lost"));
+            for (var step = 0; step < movesAfter; step++) cluster.Pass(3000);
+            ledger.Send(hub, [ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, EdgeWorkload.Stores))]);
+            for (var round = 0; round < 40; round++) cluster.Pass(3000);
+
+            var isQuarantined = cluster.Nodes.SelectMany(node => node.Engine.ReadQuarantine(10)).Any(entry => entry.Transaction.Stamp.Origin == edge.Self);
+            Assert.True(Has(edge, "withheld") || Has(hub, "withheld") || isQuarantined);
+
+            // The workload's own oracle does not know this row.
+            edge.Skew += 90 * SimulatedCluster.Second;
+            Write(hub, ClientWrite.Of(1, WriteMode.Delete));
+            Write(edge, ClientWrite.Of(1, WriteMode.Delete));
+
+            bool Has(SimulatedNode node, string name) => RowText.ValueOf(RowText.Of(RowText.Stored(node, ledger.Table, put.Key)), name) == "1";
+
+            void Write(SimulatedNode node, ClientWrite write)
+            {
+                ledger.Send(node, [write]);
+                cluster.Pass(3000);
+                cluster.Pass(3000);
+            }
+        });
+
+    public static MatrixTheoryData<bool, int> Moves => new([false, true], [0, 1, 40]);
+
     /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>
     [Fact]
     public void An_edge_that_has_missed_a_delete_should_not_bring_its_row_back_through_a_repaired_hub() =>

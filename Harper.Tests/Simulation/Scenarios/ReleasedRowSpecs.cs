@@ -108,6 +108,29 @@ public sealed class ReleasedRowSpecs
             else Assert.Null(_ledger.FindDifference(restored));
         });
 
+    /// <summary>The patch overwrites the filter's column, so it looks like a write that has released the row.</summary>
+    [Fact]
+    public void A_restored_hub_should_not_bring_deleted_values_back_with_a_later_patch_of_its_edge() =>
+        Run(Feature.Drain, () =>
+        {
+            _ledger.Send(_edge, [ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, _store), ("y", 1))]);
+            _cluster.Pass(3000);
+            var backup = _hub.Backup();
+            _ledger.Send(_hub, [ClientWrite.Of(1, WriteMode.Delete)]);
+            DeleteAnotherRow(isPurged: true);
+
+            _cluster.Isolate(_edge);
+            _cluster.Isolate(_hub);
+            _cluster.Restart(_hub, () => _hub.Restore(backup));
+            _ledger.Send(_edge, [ClientWrite.Of(1, WriteMode.Patch, (EdgeWorkload.Column, _store), ("z", 1))]);
+            Connect(_hub, _edge);
+            _cluster.Pass(SimulatedCluster.Minute / 2);
+            _cluster.Heal();
+            _cluster.Pass(SimulatedCluster.Minute);
+
+            Assert.All(_cluster.Cores.Append(_edge), node => Assert.Null(_ledger.FindDifference(node)));
+        });
+
     private void Run(Feature more, Action script) =>
         Scenario.Run(Feature.Edges | Feature.Purge | Feature.Restore | more, 4, (_, cluster) =>
         {

@@ -240,13 +240,15 @@ internal static class EdgeResolution
         var mayBeOutdated = isBack && !table.Rules.StoresWholeRows && group.Positions.Copy?.Source != request.Via;
         if (mayBeOutdated) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
 
-        receipt = GivenMarks.ReceiptFor(group, current, stamp.Origin == group.State.Self ? stamp.Version : receipt);
+        receipt = ReusedVersions.ReceiptFor(group, current, stamp.Origin == group.State.Self ? stamp.Version : receipt);
         if (GivenMarks.HasLocalWrite(group, row, request, receipt)) return false;
 
         // The hub has not had the change that gives the row away. It will speak again, and until then a copy may need the row to bring that change.
         var givenAway = GivenAwayAt(group, row, condition);
         if (givenAway > stamp && !isRefusal) return false;
-        if (givenAway > stamp || GivenMarks.AwaitsCopy(group, row, request.Via, receipt) || GivenMarks.AwaitsStream(group, row, receipt))
+        var awaitsCopy = GivenMarks.AwaitsCopy(group, row, request.Via, receipt)
+            || (GivenMarks.SendsLess(group, change.Table) && ReusedVersions.HasWriteBelowLostOnes(group, request.Via, current, receipt));
+        if (givenAway > stamp || awaitsCopy || GivenMarks.AwaitsStream(group, row, receipt))
         {
             // A hub that has the write already, or accepts it after refusing an earlier one, does not name the row again. Only its copy can remove the row.
             if (group.Positions.Copy?.Source != request.Via) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);

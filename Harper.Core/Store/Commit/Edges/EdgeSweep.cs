@@ -54,10 +54,10 @@ internal static class EdgeSweep
                 continue;
             }
 
-            var receipt = GivenMarks.ReceiptFor(group, current, sweep.Receipts.GetValueOrDefault(key));
+            var receipt = ReusedVersions.ReceiptFor(group, current, sweep.Receipts.GetValueOrDefault(key));
             if (GivenMarks.HasLocalWrite(group, row, request, receipt)) continue;
             if (GivenMarks.AwaitsStream(group, row, receipt, sweep.Vector.GetValueOrDefault(group.State.Self))) continue;
-            if (HasWriteBelowLostOnes(group, request, current, receipt))
+            if (ReusedVersions.HasWriteBelowLostOnes(group, request.Via, current, receipt))
             {
                 group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
                 continue;
@@ -89,24 +89,6 @@ internal static class EdgeSweep
     private static bool AwaitsRecovery(CommitGroup group, RowSweep sweep, Row row) =>
         PeerMarks.RecoversOwn(group.Positions, group.State.Self) && row.LastWriteOf(group.State.Self).Version is > 0 and var last && last <= sweep.TakenUpTo;
 
-    /// <summary>The hub's vector passes over such a write, so the hub lacks it until it has confirmed this edge's copy after the recovery.</summary>
-    private static bool HasWriteBelowLostOnes(CommitGroup group, CommitRequest.FilteredRows request, Row row, double receipt)
-    {
-        var (positions, self) = (group.Positions, group.State.Self);
-        var floor = positions.Floor.GetValueOrDefault(self);
-        var lostUpTo = floor > positions.TrimmedTo ? floor : positions.RestartGaps.LostUpTo;
-        var confirmed = positions.Confirmed.GetValueOrDefault(request.Via);
-        if (confirmed > lostUpTo) return false;
-
-        // The rollback may have come before any start since the hub's last confirmation.
-        var sinceStart = Math.Min(positions.Skipped?.Before ?? double.PositiveInfinity, positions.RestartGaps.FirstStartAfter(confirmed));
-        return row.Stamps.Any(stamp => stamp.Origin == self && stamp.Version > receipt && stamp.Version >= sinceStart && stamp.Version <= lostUpTo
-            && MayBeNew(stamp.Version));
-
-        // Only the log tells a new write from a lost one that has returned.
-        bool MayBeNew(double version) => version <= positions.TrimmedTo || PositionResolution.Wrote(group, version);
-    }
-
     /// <summary>The hub's stream does not bring an edge the rows that it has created, so only a later copy can return those that it has lost.</summary>
     private static bool DefersLostWrites(CommitGroup group, RowSweep sweep)
     {
@@ -120,7 +102,7 @@ internal static class EdgeSweep
     {
         var table = sweep.Range.Table;
         var sendsAll = sweep.IsGiven && !request.Filter.Up.ContainsKey(table) && !request.Withheld.Allows(table);
-        return sendsAll && !HasWriteBelowLostOnes(group, request, row, receipt: 0) ? ReceivedByHubUpTo(group, request, sweep) : 0;
+        return sendsAll && !ReusedVersions.HasWriteBelowLostOnes(group, request.Via, row, receipt: 0) ? ReceivedByHubUpTo(group, request, sweep) : 0;
     }
 
     /// <summary>
@@ -154,7 +136,8 @@ internal static class EdgeSweep
         foreach (var (first, oldest) in firstOfRows.Where(copied => copied.Change.Kind == ChangeKind.Patch))
         {
             if (group.Find(table, first.Key) is not { Current: { Alive: true } current } row) continue;
-            if (current.Base.Origin == self || !WasDeleted(current.Base) || HasWriteBelowLostOnes(group, request, current, receipt: 0)) continue;
+            if (current.Base.Origin == self || !WasDeleted(current.Base)) continue;
+            if (ReusedVersions.HasWriteBelowLostOnes(group, request.Via, current, receipt: 0)) continue;
             RepairedRows.QuarantineIfLostByHub(group, request, sweep, row, WasDeleted);
             var kept = RowChanges.Of(table.Name, row.Key, current).Where(each => !WasDeleted(each.Stamp));
             group.Replace(row, kept.Aggregate((Row?)null, (rest, each) => RowMerge.Apply(rest, each.Change, each.Stamp, table.Expiry).Row));

@@ -58,17 +58,6 @@ internal static class GivenMarks
         return false;
     }
 
-    /// <summary>
-    /// A hub that names a write of this edge also has the earlier ones in that row. That does not hold for a write that was lost in a rollback, if the
-    /// edge has since written below its version.
-    /// </summary>
-    /// <returns>The version, or 0 if it says nothing about the row's writes.</returns>
-    public static double ReceiptFor(CommitGroup group, Row row, double version)
-    {
-        var isLost = version <= group.Positions.RestartGaps.LostUpTo && !row.Has(new Stamp(version, group.State.Self));
-        return isLost ? 0 : version;
-    }
-
     /// <summary>Whether the edge keeps its last write to the row to itself. That write is nowhere else, so no hub may remove the row.</summary>
     /// <param name="receipt">The version of a write to this row that the hub has named; 0: it has named none.</param>
     public static bool HasLocalWrite(CommitGroup group, PendingRow row, CommitRequest.FilteredRows request, double receipt)

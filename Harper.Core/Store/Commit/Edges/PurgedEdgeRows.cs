@@ -25,7 +25,11 @@ internal static class PurgedEdgeRows
 
         // An edge that lacks rows itself, or has another filter now, cannot tell what was deleted.
         if (positions.Missing?.Cause > MissingCause.Behind || !positions.Taken.GetValueOrDefault(hub, TableFilter.All).Allows(first.Table)) return false;
-        if (!changes.TrueForAll(IsPurged) || group.Find(group.State.FindRows(first.Table)!, first.Key).Current is not null) return false;
+
+        // A patch after the purge has made a row without a base, under which the deleted values would show again.
+        var row = group.Find(group.State.FindRows(first.Table)!, first.Key).Current;
+        var wouldResurrect = row is null ? changes.TrueForAll(IsPurged) : row.Base == default && first.Kind == ChangeKind.Put && IsPurged(changes[0]);
+        if (!wouldResurrect) return false;
         group.Positions = HubFollowing.SetNeedsCopy(positions, hub, true);
         return true;
 

@@ -67,11 +67,11 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
     public bool LeavesOut(PendingRow row, ReadOnlySpan<CopiedChange> changes)
     {
         if (!WouldResurrect(row, changes[0])) return false;
-        if (changes[0].Change.Kind == ChangeKind.Delete) return true;
-        if (_judged.Row != row) _judged = (row, WithheldRows.CauseOfAbsence(group, row, RowHealing.OfOneRow(changes)));
 
-        // A source that is known to be stale may have any number of deleted rows.
-        if (_judged.Cause == AbsenceCause.Unknown && IsOnlySuspected) QuarantineResolution.SetDoubtedAside(group, changes[0], source, WithheldRows.Reason);
+        // A stale source may have added an edge's later patch to deleted values. It sends a released row again when it has recovered.
+        if (changes[0].Change.Kind == ChangeKind.Delete || !IsOnlySuspected) return true;
+        if (_judged.Row != row) _judged = (row, WithheldRows.CauseOfAbsence(group, row, RowHealing.OfOneRow(changes)));
+        if (_judged.Cause == AbsenceCause.Unknown) QuarantineResolution.SetDoubtedAside(group, changes[0], source, WithheldRows.Reason);
         return _judged.Cause != AbsenceCause.Withheld;
     }
 
