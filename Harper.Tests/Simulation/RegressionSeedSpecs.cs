@@ -905,6 +905,8 @@ public sealed class RegressionSeedSpecs
     [InlineData("736935807:Eventual,Edges,Purge,Join,Restore,Partitions,Crashes,ReadErrors,WithheldWrites,Swarm")]
     // A repaired edge's copy took the vector of a rolled-back hub past a purged delete, and so hid that rollback.
     [InlineData("102970939:Eventual,Edges,Trim,Purge,Resync,Verify,FilterChanges,Corruption,DiskRollback,WithheldWrites,Swarm")]
+    // The oracle demanded a withheld put that only a restored hub had received before the edge gave its row away.
+    [InlineData("410294159:Leaves,Edges,SmallThresholds,Purge,Restore,Partitions,Crashes,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -19,6 +19,9 @@ internal sealed class EdgeWorkload : Workload
     /// <summary>No edge ever has this store, and the rows whose keys say "secret" never leave it.</summary>
     private const int SecretStore = 9;
 
+    private const int FirstOwnKey = 100;
+    private const string Draft = "draft";
+
     private static readonly TableName Table = new("stock");
 
     private readonly RowLedger _ledger;
@@ -32,7 +35,7 @@ internal sealed class EdgeWorkload : Workload
 
     /// <summary>With few keys and stores, one row enters and leaves a filter many times.</summary>
     private readonly int _sharedKeys, _secretKeys, _storesInUse;
-    private int _nextOwnKey = 100;
+    private int _nextOwnKey = FirstOwnKey;
 
     public EdgeWorkload(SimulatedCluster cluster) : base(cluster)
     {
@@ -70,6 +73,7 @@ internal sealed class EdgeWorkload : Workload
     public override void MayHaveLost(Func<TableName, Stamp, bool> isAtRisk)
     {
         base.MayHaveLost(isAtRisk);
+        DoubtDraftsWithoutCopy();
         foreach (var edge in Edges.Where(edge => edge.Hubs.Any(hub => Cluster.FileLosses.Contains(hub.Self))))
         {
             using var view = edge.OpenView();
@@ -105,13 +109,24 @@ internal sealed class EdgeWorkload : Workload
         return null;
     }
 
+    /// <summary>A vector passes over a withheld draft, so only the rows tell whether an intact node has it.</summary>
+    private void DoubtDraftsWithoutCopy()
+    {
+        var intact = Nodes.FindAll(node => !node.HasLostFiles);
+        foreach (var key in Enumerable.Range(FirstOwnKey, _nextOwnKey - FirstOwnKey).Select(number => KeyCodec.FromNumber(number)))
+        {
+            if (intact.Exists(node => RowText.ValueOf(RowText.Of(RowText.Stored(node, Table, key)), Draft) is not null)) continue;
+            _ledger.Doubt(key, (write, isReplicated) => !isReplicated && write.Values is [(Draft, _)]);
+        }
+    }
+
     private static Dictionary<string, string> RowsOf(SimulatedNode edge)
     {
         var rows = RowText.Scan(edge, Table);
 
         // A crash can lose the patch that gave a draft its store. The ledger checks on the hubs whether that loss is allowed.
         var onHub = RowText.Scan((SimulatedNode)edge.Hubs[0], Table);
-        foreach (var (key, _) in rows.Where(row => row.Value == "draft=1" && !onHub.ContainsKey(row.Key)).ToList()) rows.Remove(key);
+        foreach (var (key, _) in rows.Where(row => row.Value == $"{Draft}=1" && !onHub.ContainsKey(row.Key)).ToList()) rows.Remove(key);
         return rows;
     }
 
@@ -187,7 +202,7 @@ internal sealed class EdgeWorkload : Workload
 
         key = _ownKeys[edge] = _nextOwnKey++;
         if (Chance.Next(3) > 0 || edge.Disk.ReadsUntilError > 0) return Commit(edge, [ClientWrite.Of(key, WriteMode.Put, (Column, own[0]))]);
-        var draft = Commit(edge, [ClientWrite.Of(key, WriteMode.Put, ("draft", 1))]);
+        var draft = Commit(edge, [ClientWrite.Of(key, WriteMode.Put, (Draft, 1))]);
         return $"{draft}; {Commit(edge, [ClientWrite.Of(key, WriteMode.Update, (Column, own[0]))])}";
     }
 
