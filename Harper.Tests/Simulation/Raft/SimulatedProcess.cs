@@ -93,6 +93,7 @@ internal sealed class SimulatedProcess : IDatabaseDirectory, IClock
         Time = Node.Time,
         NewId = _cluster.NextGuid,
         SharedReads = TaskCreationOptions.None,
+        AwaitSharedRead = answer => answer.ContinueWith(done => done, default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).Unwrap(),
         ResumeWaiter = new VirtualTime(_cluster, Node).Queue,
         AwaitVerdict = PollAsync,
         Voters = () => consensus.OtherVoters,

@@ -40,6 +40,9 @@ internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes O
     /// <summary>Says where the reads continue that have shared a request to the leader.</summary>
     public TaskCreationOptions SharedReads { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
 
+    /// <summary>Returns the task that one of those reads awaits. If several await the same task, all but the first resume on the thread pool.</summary>
+    public Func<Task<LockGrant>, Task<LockGrant>> AwaitSharedRead { get; init; } = static answer => answer;
+
     /// <summary>The other voters; null: this node is none.</summary>
     public Func<IEnumerable<NodeName>?> Voters { get; init; } = () => null;
 

@@ -76,7 +76,8 @@ internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory data
     {
         if (request is not { Step: LockStep.Read, Wanted.IsEmpty: true, WantsCounters: false } || IsLeaderDistant || databases.Find(database) is null)
             return SendAsync(new LockCall(database, request), cancellation);
-        return new(_reads.GetOrAdd(database, static (name, locks) => locks.ReadsOf(name), this).SendAsync().WaitAsync(cancellation));
+        var shared = _reads.GetOrAdd(database, static (name, locks) => locks.ReadsOf(name), this).SendAsync();
+        return new(all.Parts.AwaitSharedRead(shared).WaitAsync(cancellation));
     }
 
     public Task WaitForAsync(DatabaseName name, ReadIndex index, CancellationToken cancellation) =>
