@@ -907,6 +907,11 @@ public sealed class RegressionSeedSpecs
     [InlineData("102970939:Eventual,Edges,Trim,Purge,Resync,Verify,FilterChanges,Corruption,DiskRollback,WithheldWrites,Swarm")]
     // The oracle demanded a withheld put that only a restored hub had received before the edge gave its row away.
     [InlineData("410294159:Leaves,Edges,SmallThresholds,Purge,Restore,Partitions,Crashes,Swarm")]
+    // A restored hub had lost its rejection of a put, so the edge kept that put when the row entered its filter.
+    [InlineData("675112083:Edges,Snapshots,SmallThresholds,Trim,Purge,Join,Restore,Crashes,FullDisk,Swarm")]
+    // Two commits shared a read index request, and the second one left the simulator's thread.
+    [InlineData("675162068:Edges,SmallThresholds,Purge,Resync,Restore,Partitions,Stalls,Crashes,ClockJumps,DiskRollback,WithheldWrites,Orders,Sql,"
+        + "ActiveActive,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -199,6 +199,37 @@ public sealed class EdgeScenarioSpecs
             }
         });
 
+    [Theory]
+    [InlineData(WriteMode.Put)]
+    [InlineData(WriteMode.Patch)]
+    public void An_edge_should_lose_a_write_whose_rejection_a_restored_hub_has_lost(WriteMode mode) =>
+        Scenario.Run(Feature.Edges | Feature.Restore | Feature.Drain, 8, (_, cluster) =>
+        {
+            var (edge, peer) = (cluster.Nodes[^1], cluster.Cores[^1]);
+            var hubs = edge.Hubs.Cast<SimulatedNode>().ToList();
+            var (ledger, store) = (new RowLedger(new("stock")), edge.Index % EdgeWorkload.Stores);
+            ledger.Send(peer, [ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, EdgeWorkload.Stores), ("x", 1))]);
+            cluster.Pass(3000);
+            var backups = hubs.ToDictionary(hub => hub, hub => hub.Backup());
+            var rejected = ClientWrite.Of(1, mode, (EdgeWorkload.Column, store), ("rejected", 1));
+            edge.Commit(new CommitRequest.Local([rejected.To(ledger.Table)], "client"));
+            cluster.Until("a hub has rejected the write", () => hubs.Exists(hub => hub.Engine.Counts.QuarantinedTransactions > 0));
+            cluster.Isolate(edge);
+            cluster.Pass(3000);
+
+            ledger.Send(peer, [ClientWrite.Of(1, WriteMode.Update, (EdgeWorkload.Column, store))]);
+            hubs.ForEach(hub => cluster.Restart(hub, () => hub.Restore(backups[hub])));
+            cluster.Pass(SimulatedCluster.Minute);
+            cluster.Heal();
+            cluster.Pass(SimulatedCluster.Minute);
+
+            Assert.Null(ledger.FindDifference(edge));
+            Assert.Equal(rejected.Key, Assert.Single(edge.Engine.ReadQuarantine(10)).Transaction.Changes[0].Key);
+
+            // The workload's own oracle does not know this row.
+            ledger.Send(peer, [ClientWrite.Of(1, WriteMode.Delete)]);
+        });
+
     public static MatrixTheoryData<bool, int> Moves => new([false, true], [0, 1, 40]);
 
     /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>

@@ -25,7 +25,7 @@ internal static class EdgeSweep
         var isAhead = range is { UpTo: null, Ends: false };
         RemoveTombstonesOfLostWrites(group, table, request, sweep);
         var removed = table.Rules.StoresWholeRows
-            ? RemoveDeletedValues(group, table, request, sweep)
+            ? LostRejections.Quarantine(group, table, request, sweep) + RemoveDeletedValues(group, table, request, sweep)
             : StaleEdgeRows.RemoveLostChanges(group, table, request, sweep);
         if (DefersLostWrites(group, sweep)) group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
         foreach (var key in KeysOf(group, table, range, isAhead ? AheadAtOnce : int.MaxValue).Where(key => !listed.Contains(key)).ToList())
@@ -124,14 +124,18 @@ internal static class EdgeSweep
         }
     }
 
+    /// <summary>The version up to which the hub has taken this edge's writes to rows within the filter. 0: the edge may have kept some to itself.</summary>
+    public static double SentUpTo(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep)
+    {
+        var (table, self) = (sweep.Range.Table, group.State.Self);
+        var sendsAll = sweep.IsGiven && !request.Filter.SendsLess(table) && !request.Withheld.Allows(table);
+        return sendsAll && !PeerMarks.RecoversOwn(group.Positions, self) ? ReceivedByHubUpTo(group, request, sweep) : 0;
+    }
+
     /// <summary>A row that consists of patches on the hub has lost its older values to a delete whose tombstone is purged (rule 2).</summary>
     private static long RemoveDeletedValues(CommitGroup group, TableState table, CommitRequest.FilteredRows request, RowSweep sweep)
     {
-        var (changed, self) = (0L, group.State.Self);
-
-        // The hub's vector also passes over writes that this edge has kept to itself.
-        var sendsAll = sweep.IsGiven && !request.Filter.SendsLess(table.Name) && !request.Withheld.Allows(table.Name);
-        var ownUpTo = sendsAll && !PeerMarks.RecoversOwn(group.Positions, self) ? sweep.TakenUpTo : 0;
+        var (changed, self, ownUpTo) = (0L, group.State.Self, SentUpTo(group, request, sweep));
         var firstOfRows = request.Changes.Where(each => !each.Leaves).Select(each => each.Copied).DistinctBy(copied => copied.Change.Key);
         foreach (var (first, oldest) in firstOfRows.Where(copied => copied.Change.Kind == ChangeKind.Patch))
         {
