@@ -912,6 +912,9 @@ public sealed class RegressionSeedSpecs
     // Two commits shared a read index request, and the second one left the simulator's thread.
     [InlineData("675162068:Edges,SmallThresholds,Purge,Resync,Restore,Partitions,Stalls,Crashes,ClockJumps,DiskRollback,WithheldWrites,Orders,Sql,"
         + "ActiveActive,Swarm")]
+    // A restored hub got an edge's put from its log, although the replicas had deleted and purged that row.
+    [InlineData("294866180:FullySharded,GuardedShards,Edges,OldRelease,Snapshots,DeferredSync,SmallThresholds,Purge,Restore,ReadErrors,Corruption,"
+        + "WithheldWrites,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

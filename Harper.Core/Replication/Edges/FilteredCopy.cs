@@ -58,7 +58,8 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
     /// The logged writes of an edge that no row of its copy shows, because the row has left the filter, or has left and come back without them.
     /// The copy's vector passes over them.
     /// </summary>
-    public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied) =>
+    /// <param name="settledUpTo">All members have confirmed the edge's writes up to this version.</param>
+    public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied, double settledUpTo) =>
         from entry in stretch.Transactions
         from logged in entry.Changes
         where logged.IsApplied && IsGiven(entry, logged) && copied.Allows(logged.Change.Table)
@@ -66,6 +67,7 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         where table is not null
         let row = view.ReadRow(table, logged.Change.Key)
         where row is null || !BringsGivenWrites(view, table, logged.Change.Key, row) || RowSifting.Lacks(table, row, logged.Change, entry.Stamp)
+        where !Routing.SpreadFilter.Applies(table) || !MayBePurged(row, entry.Stamp, settledUpTo)
         select (logged, entry.Stamp);
 
     /// <summary>The hub's own writes that an edge still defers. No row of the copy shows them, and the hub may have lost them (rule 16).</summary>
@@ -90,6 +92,10 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         if (row is null || !condition.Matches(row) || Values.BlobValue.Files(row.Value) is not null || Routing.SpreadFilter.Applies(table)) yield break;
         foreach (var (change, stamp) in CounterWatermarks.ChangesOf(table.Name, key, row)) yield return (new LoggedChange(change, IsStub: false), stamp);
     }
+
+    /// <summary>Whether the replicas may have deleted and purged the row of a write. A restored hub cannot tell, and would bring that row back.</summary>
+    private bool MayBePurged(Row? row, Stamp write, double settledUpTo) =>
+        write.Version <= settledUpTo || (row is { IsGoneHere: false } && row.Base > write && row.Base.Origin != self);
 
     /// <summary>Whether the copy brings the result of the writes that this edge has given to a row.</summary>
     private bool BringsGivenWrites(IReadView view, TableDefinition table, RecordKey key, Row row)

@@ -208,6 +208,30 @@ public sealed class RestoredShardSpecs
         Assert.Empty(StoredRows());
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_restored_hub_that_copies_from_its_edge_first_should_not_get_deleted_rows_from_its_log(bool hasEdgePurged) =>
+        Run(Feature.Edges | Feature.GuardedShards, () =>
+        {
+            var edge = Nodes.Find(node => node.Role == NodeRole.Edge)!;
+            var hub = (SimulatedNode)edge.Hubs[0];
+            var backup = hub.Backup();
+            WriteAll(edge, WriteMode.Put, ("x", 1));
+            WriteAll(hub, WriteMode.Delete);
+            Purge(hasEdgePurged ? Nodes : _cluster.Cores);
+
+            _cluster.Isolate(hub);
+            _cluster.Restart(hub, () => hub.Restore(backup));
+            Replicas.OnSetBack(hub, isTold: true);
+            _cluster.Mend(hub, edge);
+            _cluster.Mend(edge, hub);
+            _cluster.Pass(SimulatedCluster.Minute);
+            _cluster.Heal();
+
+            Assert.Empty(StoredRows());
+        });
+
     [Fact]
     public void A_restored_edge_should_not_keep_its_deleted_values_below_a_later_patch() => Run(Feature.Edges, () =>
     {
