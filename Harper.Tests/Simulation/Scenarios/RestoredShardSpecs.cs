@@ -221,14 +221,18 @@ public sealed class RestoredShardSpecs
             WriteAll(hub, WriteMode.Delete);
             Purge(hasEdgePurged ? Nodes : _cluster.Cores);
 
-            _cluster.Isolate(hub);
             _cluster.Restart(hub, () => hub.Restore(backup));
             Replicas.OnSetBack(hub, isTold: true);
-            _cluster.Mend(hub, edge);
-            _cluster.Mend(edge, hub);
-            _cluster.Pass(SimulatedCluster.Minute);
-            _cluster.Heal();
+            _cluster.Until("the hub has the edge's copy", () =>
+            {
+                // The hub can still look up the replicas' rows.
+                foreach (var session in _cluster.Sessions.Where(each => each.Receiver == hub && each.Sender != edge))
+                    session.StalledUntil = _cluster.Time + SimulatedCluster.Second;
+                return hub.Engine.Positions.PeerIncarnations.GetValueOrDefault(edge.Self) != Guid.Empty;
+            });
 
+            Assert.All(Keys, key => Assert.Null(RowText.Stored(hub, FullyShardedWorkload.Table, KeyCodec.FromNumber(key))));
+            _cluster.Heal();
             Assert.Empty(StoredRows());
         });
 
