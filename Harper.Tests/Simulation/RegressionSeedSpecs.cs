@@ -915,6 +915,8 @@ public sealed class RegressionSeedSpecs
     // A restored hub got an edge's put from its log, although the replicas had deleted and purged that row.
     [InlineData("294866180:FullySharded,GuardedShards,Edges,OldRelease,Snapshots,DeferredSync,SmallThresholds,Purge,Restore,ReadErrors,Corruption,"
         + "WithheldWrites,Swarm")]
+    // A repaired hub had lost a row, and accepted the put that it had rejected for it. That put replaced a sum with a newer increment.
+    [InlineData("147290467:Eventual,Edges,Trim,Purge,Join,FilterChanges,Partitions,Crashes,Corruption,DiskRollback,NodeLoss,CounterRuns,WithheldWrites,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

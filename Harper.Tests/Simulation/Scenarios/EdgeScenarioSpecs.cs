@@ -230,6 +230,35 @@ public sealed class EdgeScenarioSpecs
             ledger.Send(peer, [ClientWrite.Of(1, WriteMode.Delete)]);
         });
 
+    [Fact]
+    public void A_repaired_hub_should_not_accept_a_rejected_put_because_it_has_lost_the_row() =>
+        Scenario.Run(Feature.Edges | Feature.Corruption | Feature.Drain, 16, (_, cluster) =>
+        {
+            var (edge, peer) = (cluster.Nodes[^1], cluster.Cores[^1]);
+            var hub = (SimulatedNode)edge.Hubs[0];
+            var ledger = new RowLedger(new("stock"));
+            ledger.Send(peer, [ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, EdgeWorkload.Stores))]);
+            cluster.Pass(3000);
+            hub.Commit(new CommitRequest.TrimLog(hub.Engine.Positions.Head));
+            var rejected = ClientWrite.Of(1, WriteMode.Put, (EdgeWorkload.Column, edge.Index % EdgeWorkload.Stores), ("rejected", 1));
+            edge.Commit(new CommitRequest.Local([rejected.To(ledger.Table)], "client"));
+            cluster.Until("the hub has rejected the put", () => hub.Engine.Counts.QuarantinedTransactions > 0);
+
+            cluster.Isolate(edge);
+            cluster.Isolate(hub);
+            cluster.Restart(hub, () => hub.Corrupt(crashes: false));
+            cluster.Mend(hub, edge);
+            cluster.Mend(edge, hub);
+            cluster.Pass(SimulatedCluster.Minute / 2);
+            cluster.Heal();
+            cluster.Pass(SimulatedCluster.Minute);
+
+            Assert.Null(ledger.FindDifference(peer));
+
+            // The workload's own oracle does not know this row.
+            ledger.Send(peer, [ClientWrite.Of(1, WriteMode.Delete)]);
+        });
+
     public static MatrixTheoryData<bool, int> Moves => new([false, true], [0, 1, 40]);
 
     /// <summary>No node purges the tombstone while the edge is behind, so the repair gets it back.</summary>

@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -35,6 +36,14 @@ internal static class EdgeRefusals
         if (refused.Count == 0 && group.Positions.PeerIncarnations.Count > 1) PositionResolution.MarkAgainstRollback(group);
         refused.Add(refusal);
         group.OnUndo(() => refused.RemoveAt(refused.Count - 1));
+    }
+
+    /// <summary>Whether a hub that is being repaired has rejected one of these changes. It may since have lost the row that was the reason.</summary>
+    public static bool StandsDuringRepair(CommitGroup group, List<CopiedChange> changes)
+    {
+        if (group.Positions.Missing?.Cause != MissingCause.Repair || group.State.Quarantine.Transactions == 0) return false;
+        return changes.Exists(copied => group.Quarantine.Find(copied.Stamp, copied.Change.Table, copied.Change.Key) is var (_, entry)
+            && entry.Reason.Contains(Because, StringComparison.Ordinal));
     }
 
     /// <summary>Merges what a peer has taken of a transaction of an edge that is here already. Returns whether a row has changed.</summary>

@@ -285,7 +285,9 @@ internal static class EdgeResolution
 
         if (isEdge && CopiedCommits.AreSuperseded(group.Positions, table, via, changes)) return [];
         if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
-        if (HubTakes(condition, table, before, changes, group.Now, isRow)) return LateWrites.QuarantineBelowSum(group, table, before, changes) ? [] : changes;
+        var staysRejected = condition.StandingOf(before) == Standing.Unknown && EdgeRefusals.StandsDuringRepair(group, changes);
+        if (!staysRejected && HubTakes(condition, table, before, changes, group.Now, isRow))
+            return LateWrites.QuarantineBelowSum(group, table, before, changes) ? [] : changes;
 
         // These changes have come with their row before, and those that are not in the row yet only wait for their time.
         var pending = changes.FindAll(copied => !isRow || before?.Has(copied.Stamp) != true);
