@@ -396,7 +396,7 @@ public sealed class EdgeLocalWriteSpecs
         if (hasLeft) Remove(byCopy: false, sendsAll);
 
         using var view = _edge.OpenView(Now + 100);
-        var given = new FilteredCopy(sendsAll, Edge).GivenAway(view, _edge.ReadLog(0, int.MaxValue), TableFilter.All, settledUpTo: 0);
+        var given = new FilteredCopy(sendsAll, Edge).GivenAway(view, _edge.ReadLog(0, int.MaxValue), TableFilter.All);
 
         Stamp[] expected = hasLeft ? [written] : [];
         Assert.Equal(expected, given.Select(each => each.Stamp));
@@ -412,7 +412,7 @@ public sealed class EdgeLocalWriteSpecs
         Bring(new CopiedChange(new Change(Table, Key, ChangeKind.Put, Order(open: 1)), new Stamp(Now - 100, Hub)));
 
         using var view = _edge.OpenView(Now + 100);
-        var given = new FilteredCopy(Filter, Edge).GivenAway(view, _edge.ReadLog(0, int.MaxValue), TableFilter.All, settledUpTo: 0);
+        var given = new FilteredCopy(Filter, Edge).GivenAway(view, _edge.ReadLog(0, int.MaxValue), TableFilter.All);
 
         Assert.Equal(written, Assert.Single(given).Stamp);
     }

@@ -58,8 +58,7 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
     /// The logged writes of an edge that no row of its copy shows, because the row has left the filter, or has left and come back without them.
     /// The copy's vector passes over them.
     /// </summary>
-    /// <param name="settledUpTo">All members have confirmed the edge's writes up to this version.</param>
-    public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied, double settledUpTo) =>
+    public IEnumerable<(LoggedChange Logged, Stamp Stamp)> GivenAway(IReadView view, LogStretch stretch, Membership.TableFilter copied) =>
         from entry in stretch.Transactions
         from logged in entry.Changes
         where logged.IsApplied && IsGiven(entry, logged) && copied.Allows(logged.Change.Table)
@@ -67,7 +66,7 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         where table is not null
         let row = view.ReadRow(table, logged.Change.Key)
         where row is null || !BringsGivenWrites(view, table, logged.Change.Key, row) || RowSifting.Lacks(table, row, logged.Change, entry.Stamp)
-        where !Routing.SpreadFilter.Applies(table) || !MayBePurged(row, entry.Stamp, settledUpTo)
+        where !Routing.SpreadFilter.Applies(table) || !IsReplacedByPeer(row, entry.Stamp)
         select (logged, entry.Stamp);
 
     /// <summary>The hub's own writes that an edge still defers. No row of the copy shows them, and the hub may have lost them (rule 16).</summary>
@@ -93,9 +92,8 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self)
         foreach (var (change, stamp) in CounterWatermarks.ChangesOf(table.Name, key, row)) yield return (new LoggedChange(change, IsStub: false), stamp);
     }
 
-    /// <summary>Whether the replicas may have deleted and purged the row of a write. A restored hub cannot tell, and would bring that row back.</summary>
-    private bool MayBePurged(Row? row, Stamp write, double settledUpTo) =>
-        write.Version <= settledUpTo || (row is { IsGoneHere: false } && row.Base > write && row.Base.Origin != self);
+    /// <summary>The replicas of a sharded row may have purged such a delete. A restored hub cannot tell, and would bring the row back.</summary>
+    private bool IsReplacedByPeer(Row? row, Stamp write) => row is { IsGoneHere: false } && row.Base > write && row.Base.Origin != self;
 
     /// <summary>Whether the copy brings the result of the writes that this edge has given to a row.</summary>
     private bool BringsGivenWrites(IReadView view, TableDefinition table, RecordKey key, Row row)

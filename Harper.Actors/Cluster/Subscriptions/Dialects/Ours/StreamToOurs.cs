@@ -245,9 +245,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 
         var (atPeerAfter, atPeerUpTo) = plan.Then.OwnAtPeer;
         _filtered!.Released.Read(stretch);
-        var settledUpTo = _database.Engine.Positions.Settled.GetValueOrDefault(Source.Self).Through;
-        var unsent = _filtered.GivenAway(view, stretch, plan.Filter, settledUpTo)
-            .Where(each => each.Stamp.Version <= atPeerAfter || each.Stamp.Version > atPeerUpTo);
+        var unsent = _filtered.GivenAway(view, stretch, plan.Filter).Where(each => each.Stamp.Version <= atPeerAfter || each.Stamp.Version > atPeerUpTo);
         AppendOneByOne(view, unsent);
         _changes.Flush(Output.Messages);
         return true;
