@@ -124,6 +124,10 @@ internal static class EdgeSweep
         }
     }
 
+    /// <summary>The changes of each row that a copy brings.</summary>
+    public static IEnumerable<IGrouping<RecordKey, CopiedChange>> CopiedRows(CommitRequest.FilteredRows request) =>
+        request.Changes.Where(each => !each.Leaves && !CounterWatermarks.IsWatermark(each.Copied)).GroupBy(each => each.Copied.Change.Key, each => each.Copied);
+
     /// <summary>The version up to which the hub has taken this edge's writes to rows within the filter. 0: the edge may have kept some to itself.</summary>
     public static double SentUpTo(CommitGroup group, CommitRequest.FilteredRows request, RowSweep sweep)
     {

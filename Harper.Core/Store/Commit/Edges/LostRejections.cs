@@ -18,15 +18,15 @@ internal static class LostRejections
     {
         var (positions, self, hub) = (group.Positions, group.State.Self, request.Via);
         if (positions.Copy is not { Purges.IsStale: false } copy || !PeerMarks.HasNewIncarnation(positions, hub, copy.SourceIncarnation)) return 0;
-        var changed = 0L;
-        var copiedRows = request.Changes.Where(each => !each.Leaves && !CounterWatermarks.IsWatermark(each.Copied))
-            .GroupBy(each => each.Copied.Change.Key, each => each.Copied);
         var sentUpTo = EdgeSweep.SentUpTo(group, request, sweep);
-        foreach (var copied in sentUpTo > 0 ? copiedRows : [])
+        if (sentUpTo <= 0) return 0;
+        var changed = 0L;
+        foreach (var copied in EdgeSweep.CopiedRows(request))
         {
+            if (group.Find(table, copied.Key) is not { Current: { IsGoneHere: false } current } row) continue;
+
             // A row with blobs comes in several parts.
-            if (group.Find(table, copied.Key) is not { Current: { IsGoneHere: false } current } row || Values.BlobValue.Files(current.Value) is not null)
-                continue;
+            if (copied.Select(each => each.Change.Value).Append(current.Value).Any(value => Values.BlobValue.Files(value) is not null)) continue;
             if (current.LastWriteOf(self).Version <= 0 || ReusedVersions.HasWriteBelowLostOnes(group, hub, current, receipt: 0)) continue;
 
             // The hub's vector also passes over the writes to a row outside the filter, which have no mark.
@@ -49,7 +49,7 @@ internal static class LostRejections
             {
                 // The hub may have folded an increment, or purged a delete.
                 var isAssignment = own.Stamp == current.Base || current.Patched.Any(patched => patched.Stamp == own.Stamp);
-                if (!isAssignment || ofHub.Has(own.Stamp) || !ofHub.Stamps.Any(stamp => stamp < own.Stamp)) return false;
+                if (!isAssignment || ofHub.Has(own.Stamp) || !ofHub.Stamps.Any(stamp => stamp != default && stamp < own.Stamp)) return false;
                 return RowMerge.Apply(ofHub, own.Change, own.Stamp, table.Expiry).Changed;
             }
         }

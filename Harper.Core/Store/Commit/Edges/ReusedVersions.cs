@@ -4,7 +4,7 @@ using Harper.Core.Records;
 
 namespace Harper.Core.Edges;
 
-/// <summary>After a disk rollback, an edge whose clock went back writes below the versions of writes that it has lost, and that its hubs have (rule 50).</summary>
+/// <summary>After a disk rollback, an edge whose clock went back writes below the versions of its lost writes, which its hubs have (rule 50).</summary>
 internal static class ReusedVersions
 {
     /// <summary>

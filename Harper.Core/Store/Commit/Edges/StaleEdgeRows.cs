@@ -15,9 +15,7 @@ internal static class StaleEdgeRows
     public static long RemoveLostChanges(CommitGroup group, TableState table, CommitRequest.FilteredRows request, RowSweep sweep)
     {
         var changed = 0L;
-        var copiedRows = request.Changes.Where(each => !each.Leaves && !CounterWatermarks.IsWatermark(each.Copied))
-            .GroupBy(each => each.Copied.Change.Key, each => each.Copied);
-        foreach (var copied in copiedRows)
+        foreach (var copied in EdgeSweep.CopiedRows(request))
         {
             if (group.Find(table, copied.Key) is not { Current: { IsGoneHere: false } current } row) continue;
             var ownUpTo = EdgeSweep.AllWritesSentUpTo(group, request, sweep, current);
