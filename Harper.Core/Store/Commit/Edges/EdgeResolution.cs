@@ -135,6 +135,7 @@ internal static class EdgeResolution
             var watermarks = ofRow.FindAll(CounterWatermarks.IsWatermark);
             ofRow.RemoveAll(CounterWatermarks.IsWatermark);
             if (ofRow.Count == 0) continue;
+            if (filter.Edge == group.State.Self && request.Sweep is null) HubFollowing.OnStreamedRow(group, request.Via, ofRow[0]);
             var taken = Taken(group, filter, request.Via, ofRow, request.Lent, isRow: true);
             if (filter.Edge != group.State.Self) PurgedEdgeRows.LeaveOut(group, request, taken, released);
             else if (PurgedEdgeRows.WaitsForHub(group, request.Via, taken) || DefersWholeRow(group, request, taken)) continue;

@@ -26,6 +26,16 @@ internal static class HubFollowing
         group.Positions = positions.RowFilters.Keys.Aggregate(positions, (marked, hub) => SetNeedsCopy(marked, hub, true));
     }
 
+    /// <summary>
+    /// An edge whose clock is behind refuses its hub's Raft commits, but still gets their rows, once. Those of a table that such a commit creates are lost.
+    /// </summary>
+    public static void OnStreamedRow(CommitGroup group, NodeName hub, in CopiedChange row)
+    {
+        var (origin, positions) = (row.Stamp.Origin, group.Positions);
+        var isEarly = AgreedOrigin.Is(origin) && row.Stamp.Version > positions.Through.GetValueOrDefault(origin);
+        if (isEarly && group.State.FindRows(row.Change.Table) is null) group.Positions = SetNeedsCopy(positions, hub, true);
+    }
+
     /// <summary>A resumed copy has already passed some of the rows.</summary>
     public static void OnCopyStart(CommitGroup group, CopyCursor copy)
     {
