@@ -917,6 +917,11 @@ public sealed class RegressionSeedSpecs
         + "WithheldWrites,Swarm")]
     // A repaired hub had lost a row, and accepted the put that it had rejected for it. That put replaced a sum with a newer increment.
     [InlineData("147290467:Eventual,Edges,Trim,Purge,Join,FilterChanges,Partitions,Crashes,Corruption,DiskRollback,NodeLoss,CounterRuns,WithheldWrites,Swarm")]
+    // An edge was restored from an empty backup and took a write, so it mistook its empty hub for a newcomer and stayed incomplete.
+    [InlineData("778720908:Edges,SmallThresholds,Trim,Purge,Join,Drain,Restore,Partitions,Stalls,Crashes,Swarm")]
+    // An edge whose clock was behind got the rows of a rewrite before its staging table, and so ended with an empty table.
+    [InlineData("778772316:Ddl,Edges,Snapshots,DeferredSync,Trim,Purge,Join,Restore,Partitions,Crashes,ClockJumps,ReadErrors,DiskRollback,WithheldWrites,"
+        + "LocalQuorum,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

@@ -101,8 +101,8 @@ internal static class ReplicaTransitions
     /// <summary>Whether a restored or repaired replica knows of no write. A peer without rows is then as complete as any.</summary>
     public static bool KnowsNoWrites(ReplicationPositions positions, NodeName self) => positions switch
     {
-        { Missing.Cause: MissingCause.Restore } => positions.Through.IsEmpty,
-        { Missing: { Cause: MissingCause.Repair, Since: 0 }, SetBackAt: null or 0, Seen.IsEmpty: true } =>
+        { Missing.Cause: MissingCause.Restore, Through.IsEmpty: true } => true,
+        { Missing: { Cause: MissingCause.Restore or MissingCause.Repair, Since: 0 }, SetBackAt: null or 0, Seen.IsEmpty: true } =>
             positions.Through.Keys.All(origin => origin == self && !PeerMarks.RecoversOwn(positions, self)),
         _ => false,
     };
