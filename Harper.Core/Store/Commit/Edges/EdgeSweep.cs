@@ -57,7 +57,7 @@ internal static class EdgeSweep
             var receipt = ReusedVersions.ReceiptFor(group, current, sweep.Receipts.GetValueOrDefault(key));
             if (GivenMarks.HasLocalWrite(group, row, request, receipt)) continue;
             if (GivenMarks.AwaitsStream(group, row, receipt, sweep.Vector.GetValueOrDefault(group.State.Self))) continue;
-            if (ReusedVersions.HasWriteBelowLostOnes(group, request.Via, current, receipt))
+            if (ReusedVersions.HasWriteBelowLostOnes(group, request.Via, current, receipt) || MayLackReleasedWrites(group, sweep, current, receipt))
             {
                 group.Positions = HubFollowing.SetNeedsCopy(group.Positions, request.Via, true);
                 continue;
@@ -81,6 +81,17 @@ internal static class EdgeSweep
     private static bool IsAheadOfVector(CommitGroup group, RowSweep sweep, PendingRow row) =>
         (group.Positions.RowFilters.Count == 1 || sweep.Receipts.ContainsKey(row.Key))
         && row.Current!.Stamps.Any(stamp => stamp.Origin != group.State.Self && stamp.Version > sweep.Vector.GetValueOrDefault(stamp.Origin));
+
+    /// <summary>
+    /// A repair can restore a write from the hub's log without the withheld ones that came with it. The hub's vector then does not cover that write,
+    /// so the stream sends it again, and needs the row for the earlier ones.
+    /// </summary>
+    private static bool MayLackReleasedWrites(CommitGroup group, RowSweep sweep, Row row, double receipt)
+    {
+        var self = group.State.Self;
+        return receipt > sweep.Vector.GetValueOrDefault(self) && GivenMarks.SendsLess(group, sweep.Range.Table)
+            && row.Stamps.Any(stamp => stamp.Origin == self && stamp.Version < receipt);
+    }
 
     /// <summary>
     /// Whether the hub's vector will vouch for the edge's last write to the row once the edge has recovered from a rollback. A hub that was restored
