@@ -922,6 +922,12 @@ public sealed class RegressionSeedSpecs
     // An edge whose clock was behind got the rows of a rewrite before its staging table, and so ended with an empty table.
     [InlineData("778772316:Ddl,Edges,Snapshots,DeferredSync,Trim,Purge,Join,Restore,Partitions,Crashes,ClockJumps,ReadErrors,DiskRollback,WithheldWrites,"
         + "LocalQuorum,Swarm")]
+    // The peers of a repaired hub left out the released writes in its copy, and their copies then removed those writes from the hub.
+    [InlineData("147291845:ListAppend,Edges,AsyncDurability,SmallThresholds,Trim,Purge,Join,FilterChanges,Crashes,ClockJumps,Corruption,NodeLoss,RowLocks,"
+        + "CounterRuns,WithheldWrites,RaftLogs,Swarm")]
+    // Repaired nodes had kept only the later writes of a released row, and a hub's receipt then removed the edge's row.
+    [InlineData("778783234:Edges,Snapshots,Trim,Purge,Verify,Drain,Restore,FilterChanges,Partitions,Stalls,Crashes,ClockJumps,FullDisk,ReadErrors,"
+        + "Corruption,DiskRollback,WithheldWrites,Swarm")]
     public void The_seed_should_pass(string seed)
     {
         var campaign = new Campaign();

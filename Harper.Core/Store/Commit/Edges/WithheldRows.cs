@@ -20,7 +20,7 @@ internal enum AbsenceCause
 /// <summary>All vectors pass over the writes that an edge withholds, so such a row looks deleted when a peer's copy brings it (rule 22).</summary>
 internal static class WithheldRows
 {
-    public const string Reason = "a peer had this row of an edge, which was either deleted or first sent after a change of the edge's filter";
+    public const string Reason = "a peer had this row of an edge, which was either deleted or withheld by that edge and sent late";
 
     /// <param name="changes">The changes of the row, from the first that looks purged.</param>
     public static AbsenceCause CauseOfAbsence(CommitGroup group, PendingRow row, ReadOnlySpan<CopiedChange> changes)

@@ -67,12 +67,14 @@ internal sealed class PurgedRows(CommitGroup group, NodeName source, bool isSour
     public bool LeavesOut(PendingRow row, ReadOnlySpan<CopiedChange> changes)
     {
         if (!WouldResurrect(row, changes[0])) return false;
-
-        // A stale source may have added an edge's later patch to deleted values. It sends a released row again when it has recovered.
-        if (changes[0].Change.Kind == ChangeKind.Delete || !IsOnlySuspected) return true;
+        if (changes[0].Change.Kind == ChangeKind.Delete) return true;
         if (_judged.Row != row) _judged = (row, WithheldRows.CauseOfAbsence(group, row, RowHealing.OfOneRow(changes)));
-        if (_judged.Cause == AbsenceCause.Unknown) QuarantineResolution.SetDoubtedAside(group, changes[0], source, WithheldRows.Reason);
-        return _judged.Cause != AbsenceCause.Withheld;
+        if (_judged.Cause == AbsenceCause.Withheld && IsOnlySuspected) return false;
+
+        // A stale source may have added an edge's later patch to deleted values. It may also have any number of deleted rows without such a patch.
+        var isDoubtful = _judged.Cause == AbsenceCause.Withheld || (_judged.Cause == AbsenceCause.Unknown && IsOnlySuspected);
+        if (isDoubtful) QuarantineResolution.SetDoubtedAside(group, changes[0], source, WithheldRows.Reason);
+        return true;
     }
 
     public bool WouldResurrect(PendingRow row, in CopiedChange copied)
